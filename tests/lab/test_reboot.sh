@@ -33,6 +33,11 @@ added_seconds() { # NODE
                 END { print int(sum + 0.999) }'
 }
 
+# A master's handover takes about a second, and at most 11 s if the other masters stop too.
+allowed_seconds() { # NODE HANDOVER_S
+        if [ "$1" = "$worker" ]; then echo 5; else echo $((5 + $2)); fi
+}
+
 is_unmarked() {
         timed k get nodes -o 'jsonpath={..annotations}'
         exited 0 && ! said 'triarch.dev/(withdrawn|shutting-down)'
@@ -74,7 +79,7 @@ reboot_under_clients() { # NODE [COMMAND...]
         expect "no new connection failed" [ "${outage_totals[failed]}" = 0 ]
         expect "no DNS lookup failed" [ "${outage_totals[lookups_failed]}" = 0 ]
         expect "the slow pod stopped in order: $(slow_pod_events "$1")" [ "$(slow_pod_events "$1")" = "$in_order" ]
-        expect "triarch added at most 5 s" [ "$(added_seconds "$1")" -le 5 ]
+        expect "triarch added at most 5 s, and the handover" [ "$(added_seconds "$1")" -le "$(allowed_seconds "$1" 2)" ]
         expect "the same pods are ready again" poll 60 slow_pods_are_ready
         expect "and no other" [ "$(pod_names)" = "$before" ]
 }
@@ -105,7 +110,7 @@ reboot_all_together() {
         wait "${pids[@]}"
         for name in "${machines[@]}" "$worker"; do
                 expect "when all nodes stop together, the slow pod of $name gets its time" has_stopped_without_api "$name"
-                expect "and triarch adds at most 5 s" [ "$(added_seconds "$name")" -le 5 ]
+                expect "and triarch adds at most 5 s, and the handover" [ "$(added_seconds "$name")" -le "$(allowed_seconds "$name" 11)" ]
         done
         cluster_settle 180
         shop_settle

@@ -94,3 +94,7 @@ target_link_libraries(readers PRIVATE triarch-agent-cli)
 # The records that the releases have stored, through their readers and writers.
 add_executable(records net/records.c)
 target_link_libraries(records PRIVATE triarch-agent-cli)
+
+# The handover of a master's roles, through agent/lifecycle/maintenance/handover.h.
+add_executable(handover net/handover.c)
+target_link_libraries(handover PRIVATE triarch-agent-cli)

@@ -4,10 +4,17 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/maintenance/reconcile_loop.h"
 #include "agent/lifecycle/repair/job.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/reset/retire.h"
+
+static void release_leases(const struct config *c) {
+        const struct handover h = { .config = c, .prefix = "[retire] ", .limit_us = HANDOVER_STEP_US };
+
+        (void)handover_leases(&h, HANDOVER_COMPONENTS);
+}
 
 static void say(void *userdata, const char *text) {
         (void)userdata;
@@ -29,7 +36,7 @@ static int run(const struct common *common, bool forever, bool retire, struct er
         x.say = say;
         x.agent = true;
         if (retire)
-                return retire_run(&x, e);
+                return retire_run(&x, release_leases, e);
         if (forever)
                 reconcile_loop(&x, repair_wake);
         if ((r = reconcile_ask_others(&x, e)) >= 0 && (r = reconcile_once(&x, e)) == 0)

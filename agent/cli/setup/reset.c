@@ -9,6 +9,7 @@
 #include "agent/cli/parse.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/adopt/master.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/remove/claims.h"
 #include "agent/lifecycle/remove/reset_plan.h"
@@ -53,9 +54,22 @@ static void print_losses(const struct reset *r, const struct reset_plan *p) {
                            p->decision.keep & DESTROY_ETCD_DATA ? "data and keys" : "keys", r->root);
 }
 
+/* Hides the manifests of the two components, which a later step deletes. */
+static void hand_over(struct config *c) {
+        const struct handover h = { .config = c, .prefix = "[reset] ", .limit_us = HANDOVER_STEP_US };
+        struct error unused;
+
+        if (config_resolve(c, &unused) < 0)
+                return;
+        handover_etcd(&h);
+        (void)control_pod_hide_existing(POD_CONTROLLER_MANAGER, &unused);
+        (void)control_pod_hide_existing(POD_SCHEDULER, &unused);
+        (void)handover_leases(&h, HANDOVER_COMPONENTS);
+}
+
 /* Resets the running machine. The order matters:
  *
- *  1. The VIP moves to another master while this one is still serving.
+ *  1. The VIP and the other roles move to other masters while this one is still serving.
  *  2. The API server stops before its etcd member. Without etcd, its shutdown takes half a minute.
  *  3. The manifests are removed while the kubelet is still running, because the kubelet stops their pods.
  *  4. The Node is deleted after its pods have stopped, because Kubernetes then replaces them.
@@ -67,6 +81,8 @@ static int reset_live(struct reset *r, struct reset_plan *plan, struct error *e)
 
         if (plan->leaves && c && c->node_name && !c->dns_disabled && !r->last_master)
                 dns_evacuate_removed(c->node_name, "[reset]");
+        if (plan->leaves && c && !r->keep_kubernetes && r->self == SELF_GENUINE)
+                hand_over(r->config);
         if (plan->has_quorum) {
                 reset_vip_member(r);
                 r->last_master = reset_leaves_only_witnesses(r); /* another master may have left just now */

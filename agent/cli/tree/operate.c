@@ -412,9 +412,9 @@ const struct command tree_operate[] = {
         { .path = "upkeep node-shutdown",
           .internal = true,
           .usage = "",
-          .description =
-                  "Takes this node out of its Services, and stops its pods in order. It does nothing unless "
-                  "the machine is shutting down. triarch-node-shutdown.service runs it." },
+          .description = "Takes this node out of its Services, stops its pods in order, and hands over a "
+                         "master's roles. It does nothing unless "
+                         "the machine is shutting down. triarch-node-shutdown.service runs it." },
         { .path = "upkeep clock",
           .internal = true,
           .usage = "",

@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/delay.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/snapshot/data_lock.h"
 #include <errno.h>
@@ -124,30 +125,19 @@ static int refuse_snapshot(int lock, const struct facts_etcd *x, struct error *e
 
 /* ---- running a defragmentation ---- */
 
-/* Ranks a candidate for leader. A full master is preferred to a witness, and then a member that will not
- * have to transfer the leadership again. A slow member comes last. */
-static unsigned fitness(const struct master_probe *m, const struct standby_state *agent) {
-        if (m->self || !m->votes || !m->in_sync)
-                return 0;
-        if (delay_is_noticeable(agent, m->name))
-                return 1;
-        return 2U + 2U * !m->witness + (etcd_space_has_room(&m->space) && !etcd_space_is_wasted(&m->space));
-}
-
+/* Even a slow leader is better than a blocked one. */
 static int transfer_leadership(const struct config *c, const struct etcd_client *own,
                                const struct cluster_probe *p, struct error *e) {
-        CLEANUP(standby_done) struct standby_state agent = { 0 };
-        const struct master_probe *best = &p->v[0];
+        const struct handover_master *to;
+        struct handover_masters all;
         struct etcd_status now;
         int r = etcd_status(own, &now, e);
 
         if (r < 0 || now.leader != now.id)
                 return r;
-        standby_read(c, &agent);
-        for (size_t i = 1; i < p->n; i++)
-                if (fitness(&p->v[i], &agent) > fitness(best, &agent))
-                        best = &p->v[i];
-        return fitness(best, &agent) ? etcd_move_leader(own, best->id, e) : 0;
+        handover_assess(c, p, now.id, &all);
+        to = handover_successor(&all, HANDOVER_SLOW);
+        return to ? etcd_move_leader(own, to->probe.id, e) : 0;
 }
 
 /* A transfer can fail the requests in flight, whereas a brief defragmentation only delays them. During the

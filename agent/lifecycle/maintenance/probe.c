@@ -21,6 +21,7 @@ struct question {
         struct kept_connection *kept; /* may be NULL */
         size_t master;                /* index of the master, or of the component for ASK_COMPONENT */
         char url[COMPONENT_URL_SIZE];
+        unsigned timeout_ms;
         bool skip_space;
         bool good; /* the server responded successfully */
         bool has_http_status;
@@ -36,6 +37,7 @@ struct round {
         struct probe_files files;
         struct vrrp_list listed; /* the VIP's member list; empty unless a majority elects the VIP owner */
         struct probe_connections *kept; /* may be NULL */
+        unsigned brief_ms;              /* the timeout of probe_briefly(), or 0 */
         struct question v[PROBE_REQUESTS];
         size_t n;
 };
@@ -52,7 +54,7 @@ static void ask_http(struct question *q) {
         struct http_fetch request = {
                 .url = q->url,
                 .protocols = q->what == ASK_KUBELET ? "http,https" : "https",
-                .timeout_ms = PROBE_TIMEOUT_MS,
+                .timeout_ms = q->timeout_ms,
                 .kept = q->kept,
                 /* With HTTP/2, a connection on which a request has timed out would be used again. */
                 .http_1_1 = true,
@@ -90,7 +92,7 @@ static int ask_member(const struct etcd_client *client, struct question *q, stru
 }
 
 static void ask_etcd(struct question *q) {
-        struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, PROBE_TIMEOUT_MS);
+        struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, q->timeout_ms);
         struct error e;
 
         client.kept = q->kept;
@@ -130,7 +132,8 @@ static struct question *add(struct round *r, enum what what, size_t about) {
 
         *q = (struct question){ .what = what, .files = &r->files, .master = about };
         q->kept = r->kept ? &r->kept->requests[q - r->v] : NULL;
-        q->skip_space = r->kept && r->kept->skip_space;
+        q->timeout_ms = r->brief_ms ?: PROBE_TIMEOUT_MS;
+        q->skip_space = r->brief_ms || (r->kept && r->kept->skip_space);
         return q;
 }
 
@@ -313,8 +316,8 @@ static void find_witnesses_by_label(const struct config *c, struct cluster_probe
         }
 }
 
-int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
-                    struct error *e) {
+static int probe_members(const struct config *c, const struct etcd_members *members, unsigned brief_ms,
+                         struct cluster_probe *ret, struct error *e) {
         CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
         const char *own;
         int k;
@@ -324,14 +327,29 @@ int probe_master_at(const struct config *c, const struct etcd_members *members, 
                 return error_memory(e);
         if ((k = find_files(c, &r->files, &own, e)) < 0)
                 return k;
+        r->brief_ms = brief_ms;
+        if (brief_ms && members_load(TRIARCH_MEMBERS_FILE, &r->listed, NULL) < 0)
+                r->listed.n = 0;
         for (size_t i = 0; i < members->n; i++)
                 add_master(r, c, &members->v[i], NULL, i, &ret->v[i]);
         ask_all(r);
         evaluate_etcd(r, ret);
         evaluate_api(r, ret);
-        if (!config_by_majority(c))
-                find_witnesses_by_label(c, ret);
         return 0;
+}
+
+int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
+                    struct error *e) {
+        const int r = probe_members(c, members, 0, ret, e);
+
+        if (r == 0 && !config_by_majority(c))
+                find_witnesses_by_label(c, ret);
+        return r;
+}
+
+int probe_briefly(const struct config *c, const struct etcd_members *members, unsigned timeout_ms,
+                  struct cluster_probe *ret, struct error *e) {
+        return probe_members(c, members, timeout_ms, ret, e);
 }
 
 bool probe_endpoint(const struct config *c, char why[PROBE_REASON_SIZE]) {

@@ -52,6 +52,11 @@ void probe_connections_done(struct probe_connections *k);
 int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
                     struct error *e);
 
+/* Does the same with another timeout, and leaves each `space` 0. It knows no witnesses but those in the VIP's
+ * member list. */
+int probe_briefly(const struct config *c, const struct etcd_members *members, unsigned timeout_ms,
+                  struct cluster_probe *ret, struct error *e);
+
 /* Probes all masters in etcd's member list (agent/state/members/masters.h), which is read linearizably.
  * Returns 0, or an error as in agent/base/clients/etcd.h. Without the list nothing is known, and *ret says
  * only that this machine is unhealthy. `kept` may be NULL. */

@@ -4,8 +4,10 @@
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/certs/verify_file.h"
 #include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/setup/pods/control.h"
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -178,6 +180,15 @@ static void start_cert_verification(void) {
         unit_wake(UNIT_CERTS, 0);
 }
 
+/* Takes at most half of the time for which the probe stays valid. */
+static void transfer_leadership(const struct config *c, uint64_t until_us) {
+        const uint64_t now_us = facts_now_us();
+
+        if (now_us < until_us)
+                handover_etcd(&(struct handover){
+                        .config = c, .limit_us = MIN((until_us - now_us) / 2, HANDOVER_STEP_US) });
+}
+
 enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us,
                              struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -192,6 +203,8 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
                 return LOCK_ERROR;
         if (r == COMPONENT_STOPPED || now.due_s > time(NULL))
                 return LOCK_OK;
+        if (step == LOCK_STEP_ETCD)
+                transfer_leadership(c, until_us);
         if (facts_now_us() >= until_us) {
                 error_set(e, EXIT_FAILED, "the health probe expired before the restart could begin");
                 return LOCK_ERROR;

@@ -1,22 +1,17 @@
 #include "agent/lifecycle/maintenance/witness.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/clean.h"
-#include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/maintenance/handover.h"
 
-const struct master_probe *witness_successor(const struct cluster_probe *p) {
-        const struct master_probe *best = NULL;
+const struct handover_master *witness_successor(const struct handover_masters *all) {
         size_t voters = 0, fit = 0;
 
-        for (const struct master_probe *m = p->v; m < p->v + p->n; m++) {
-                voters += m->votes;
-                if (!m->votes || m->witness || !m->in_sync)
-                        continue;
-                fit++;
-                if (!best || m->serves)
-                        best = m;
+        for (const struct handover_master *m = all->v; m < all->v + all->n; m++) {
+                voters += m->probe.votes;
+                fit += handover_fitness_of(m) == HANDOVER_MASTER;
         }
-        return fit > voters / 2 ? best : NULL;
+        return fit > voters / 2 ? handover_successor(all, HANDOVER_MASTER) : NULL;
 }
 
 static bool leads(const struct facts_etcd *x) {
@@ -33,17 +28,9 @@ static bool is_lock_free(struct facts_etcd *x) {
         return facts_record(x, &record, &revision) == LOCK_RECORD_READ && !*record.node;
 }
 
-/* Writes would wait for such a master, as for one that is not in sync. */
-static void discount_slow_members(const struct config *c, struct cluster_probe *p) {
-        CLEANUP(standby_done) struct standby_state agent;
-
-        standby_read(c, &agent);
-        for (struct master_probe *m = p->v; m < p->v + p->n; m++)
-                m->in_sync &= !delay_is_noticeable(&agent, m->name);
-}
-
 void witness_yield(const struct config *c) {
-        const struct master_probe *to;
+        const struct handover_master *to;
+        struct handover_masters all;
         struct facts_etcd x;
         struct cluster_probe probe;
         struct error e;
@@ -54,17 +41,17 @@ void witness_yield(const struct config *c) {
                 return;
         if (probe_masters(c, NULL, &probe, &e) < 0)
                 return;
-        discount_slow_members(c, &probe);
-        to = witness_successor(&probe);
+        handover_assess(c, &probe, 0, &all);
+        to = witness_successor(&all);
         /* The lock is read last, because a master may acquire it during the probe. */
         if (!to || !is_lock_free(&x))
                 return;
-        if (etcd_move_leader(&x.client, to->id, &e) < 0)
+        if (etcd_move_leader(&x.client, to->probe.id, &e) < 0)
                 clean_line(stderr,
                            "triarch: warning: this witness is the etcd leader, and failed to transfer the "
                            "leadership to %s: %s",
-                           to->name, e.message);
+                           to->probe.name, e.message);
         else
-                clean_line(stdout, "transferred the etcd leadership from this witness to %s", to->name);
+                clean_line(stdout, "transferred the etcd leadership from this witness to %s", to->probe.name);
         fflush(stdout);
 }

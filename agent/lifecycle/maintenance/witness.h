@@ -5,12 +5,12 @@
 #define AGENT_MAINTENANCE_WITNESS_H
 
 struct config;
-struct cluster_probe;
-struct master_probe;
+struct handover_master;
+struct handover_masters;
 
 /* Chooses the new leader. Returns NULL while the masters that are in sync do not form a majority by
  * themselves, because writes then wait for a witness anyway. Pure. */
-const struct master_probe *witness_successor(const struct cluster_probe *p);
+const struct handover_master *witness_successor(const struct handover_masters *all);
 
 /* Transfers the leadership if this machine is a witness and the leader. Reports success on stdout and
  * failure on stderr. Does nothing while a master holds the maintenance lock, because that master may be

@@ -1,12 +1,12 @@
 #include "agent/lifecycle/remove/removal.h"
 #include "agent/base/clients/etcd_kv.h"
-#include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/failover/dns/move.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/node/report.h"
 #include "agent/lifecycle/remove/peer_lock.h"
@@ -142,22 +142,16 @@ static int mark(struct removal *r, const struct master_ref *old, struct error *e
         return k < 0 ? k : etcd_put_own(&r->x.client, key_of(LOST_REMOVED_PREFIX, old, key), text, e);
 }
 
-static bool may_succeed(const struct membership_master *m, const struct membership_master *old) {
-        return m != old && m->up && m->serves && !delay_is_harmful(m->delay.ms, old->delay.ms);
-}
-
-/* Moves the VIP and the etcd leadership away. If this fails, clients see an election instead of a planned
- * handover. */
+/* Moves the etcd leadership and the VIP away. Only that master can release its Leases, when it stops. */
 static void hand_over(const struct removal *r, const struct membership_master *old) {
-        struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, PROBE_TIMEOUT_MS);
-        struct error unused;
+        const struct handover h = { .config = r->x.config,
+                                    .prefix = "[remove] ",
+                                    .limit_us = HANDOVER_STEP_US };
 
+        if (old->answers && !r->members.external) /* the leadership may have moved since the probe */
+                handover_etcd_of(&h, &r->x.client, old->who.id);
         if (old->owner)
                 standby_move_vips_from(r->x.config, old->who.name);
-        for (const struct membership_master *m = r->members.v; old->leads && m < r->members.v + r->members.n;
-             m++)
-                if (may_succeed(m, old) && etcd_move_leader(&its, m->who.id, &unused) == 0)
-                        return;
 }
 
 /* Repeats a step for as long as it returns -EAGAIN, up to LIMIT_S. A removal can itself make etcd unavailable

@@ -31,7 +31,7 @@ static void stop_applications(const struct config *c) {
 }
 
 /* Restarts the agent first, because it reads the retired marker at startup. */
-static int stop_services(const struct reconcile *x, struct error *e) {
+static int stop_services(const struct reconcile *x, retire_stopped_fn stopped, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         bool changed;
         int r;
@@ -42,6 +42,7 @@ static int stop_services(const struct reconcile *x, struct error *e) {
                 error_print(e);
         if ((r = control_pods_stop_retired(x->config, &x->self, e)) < 0)
                 return r;
+        stopped(x->config);
         if ((r = unit_run_sequence(UNITS_RETIRE_STOP, UNIT_TIMEOUT_S, e)) < 0)
                 return r;
         if ((r = unit_disable(b, UNIT_KUBELET, &changed, e)) < 0)
@@ -116,7 +117,7 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
         return retired_store(x->root, note, e);
 }
 
-int retire_run(struct reconcile *x, struct error *e) {
+int retire_run(struct reconcile *x, retire_stopped_fn stopped, struct error *e) {
         struct retired note;
         int r;
 
@@ -130,7 +131,7 @@ int retire_run(struct reconcile *x, struct error *e) {
         if ((r = control_pods_retire(x->root, x->config, e)) < 0)
                 return r;
         if (!is_offline_root(x->root)) {
-                if ((r = stop_services(x, e)) < 0)
+                if ((r = stop_services(x, stopped, e)) < 0)
                         return r;
         }
         if ((r = retired_load(x->root, &note, e)) < 0)

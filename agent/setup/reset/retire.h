@@ -7,8 +7,11 @@
 
 #include "agent/state/members/reconcile.h"
 
+/* Is called once the control plane and the kubelet have stopped, and so never with a root. */
+typedef void (*retire_stopped_fn)(const struct config *c);
+
 /* Runs the shutdown. It is idempotent, and must be repeated after a failure. Fails on a machine that is
  * not marked as retired. */
-int retire_run(struct reconcile *x, struct error *e);
+int retire_run(struct reconcile *x, retire_stopped_fn stopped, struct error *e);
 
 #endif

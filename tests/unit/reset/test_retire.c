@@ -86,6 +86,12 @@ static pid_t start_twin(void) {
         return twin;
 }
 
+static unsigned stops;
+
+static void count_stop(const struct config *) {
+        stops++;
+}
+
 /* No etcd runs, so the original gets only as far as its first request. */
 static void test_only_the_original_confirms(void **state) {
         const struct retired note = { .reason = "it was removed", .told_by = "https://127.0.0.1:2479" };
@@ -99,15 +105,16 @@ static void test_only_the_original_confirms(void **state) {
         assert_int_equal(file_mkdir_p("/etc/triarch", 0700), 0);
         assert_int_equal(retired_store("", &note, &e), 0);
         assert_int_equal(reconcile_init(&x, "", &c, NULL, &e), 0);
-        assert_true(retire_run(&x, &e) < 0);
+        assert_true(retire_run(&x, count_stop, &e) < 0);
         assert_contains(e.message, "no longer has its node IP 192.0.2.1");
+        assert_int_equal(stops, 1);
 
         assert_int_equal(add_interface(state), 0);
-        assert_true(retire_run(&x, &e) < 0);
+        assert_true(retire_run(&x, count_stop, &e) < 0);
         assert_contains(e.message, note.told_by);
 
         twin = start_twin();
-        assert_true(retire_run(&x, &e) < 0);
+        assert_true(retire_run(&x, count_stop, &e) < 0);
         kill(twin, SIGKILL);
         waitpid(twin, NULL, 0);
         assert_contains(e.message, "another machine also has the node IP 192.0.2.1");

@@ -13,6 +13,7 @@
 
 static const struct config config = { .cri_socket = (char[]){ "unix:///run/absent.sock" },
                                       .node_name = (char[]){ "n1" },
+                                      .cert_dir = (char[]){ "/etc/kubernetes/pki" },
                                       .witness = true };
 
 static void add_file(struct plan *plan, enum plan_part p, const char *path, enum plan_direction now) {

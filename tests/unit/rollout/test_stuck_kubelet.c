@@ -61,6 +61,7 @@ static unsigned restart_pods(void *dir, unsigned parts, const char *old) {
                                                                KUBE_MANIFESTS_DIR "/kube-scheduler.yaml" };
         const struct config config = { .cri_socket = (char[]){ "unix:///run/absent.sock" },
                                        .node_name = (char[]){ "n1" },
+                                       .cert_dir = (char[]){ "/etc/kubernetes/pki" },
                                        .witness = true };
         CLEANUP(plan_freep) struct plan *plan = plan_new();
         struct unit_status units[] = {

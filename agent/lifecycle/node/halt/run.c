@@ -4,6 +4,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/child.h"
 #include "agent/base/common/progress.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/node/halt/stop.h"
 #include "agent/lifecycle/node/halt/volumes.h"
 #include "agent/lifecycle/node/sync.h"
@@ -15,10 +16,11 @@
 #include <sys/mman.h>
 
 enum {
-        /* From the start until the first pod is stopped. No more than 5 s are promised. */
+        /* From the start until the handover, or the first stop of a pod. No more than 5 s are promised. */
         PREPARE_US = 4300000,
         KUBELET_TERM_US = 500000,
         UNIT_US = 1500000,
+        HANDOVER_US = HANDOVER_STEP_US + 500000,
         INSPECT_US = 10000000,
         RELEASE_US = 20000000,
         STAGE_MIN_S = 10,
@@ -40,14 +42,17 @@ static const struct {
 /* ---- the steps ---- */
 
 /* A step reports its own failure, and none may delay the next one. */
-static void run_step(const char *task, child_fn step, const void *argument, uint64_t limit_us) {
+static bool run_step(const char *task, child_fn step, const void *argument, uint64_t limit_us) {
         const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
         const pid_t pid = child_start(step, argument);
+        enum child_result result;
 
         if (pid < 0)
                 progress_print("warning: failed to start a process for %s: %s", task, strerror(-pid));
-        if (child_await(pid, &limit) == CHILD_TIMED_OUT)
+        result = child_await(pid, &limit);
+        if (result == CHILD_TIMED_OUT)
                 progress_print("warning: stopped waiting for %s after %.0f s", task, wait_seconds(&limit));
+        return result == CHILD_SUCCEEDED;
 }
 
 static bool kubelet_has_exited(struct unit_bus *b, uint64_t limit_us) {
@@ -88,6 +93,15 @@ static bool announce(const void *argument) {
 
         halt_announce(a->api, a->limit, a->pods);
         return true;
+}
+
+static bool transfer_leadership(const void *handover) {
+        handover_etcd(handover);
+        return true;
+}
+
+static bool release_leases(const void *handover) {
+        return handover_leases(handover, HANDOVER_COMPONENTS) == 0;
 }
 
 /* The agent moves the VIP and the Service addresses when it stops. Until now, a move would have interrupted
@@ -170,28 +184,31 @@ struct node {
         char name[NODE_NAME_SIZE], socket[PATH_MAX];
         struct config *config; /* a master's, or that of a worker's join; may be NULL */
         bool master;
+        bool stops_pods; /* its cluster has enabled node failover */
 };
 
 static void node_done(struct node *n) {
         config_free(n->config);
 }
 
-/* Returns 1 if the node's cluster has enabled node failover, 0 if not, or a negative errno with *e. */
+/* Returns 1 if the node has anything to do, 0 if not, or a negative errno with *e. */
 static int load_node(struct node *n, struct error *e) {
         int r;
 
         n->master = access(TRIARCH_CONFIG_FILE, F_OK) == 0 && access(SYNC_FAILOVER, F_OK) < 0;
         if (access(KUBE_KUBELET_CONF, F_OK) < 0 || (!n->master && access(SYNC_FAILOVER, F_OK) < 0))
                 return 0;
+        n->stops_pods = true;
         if (!n->master)
                 return (r = node_identity(n->name, &n->config, e)) < 0 ? r : 1;
         if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &n->config, e)) < 0)
                 return r;
         if (!n->config->cluster)
                 return 0;
-        (void)config_resolve(n->config, e); /* only some hooks need the node IP */
+        (void)config_resolve(n->config, e); /* the node IP may be gone, and most steps work without it */
         snprintf(n->name, sizeof n->name, "%s", n->config->node_name);
-        return n->config->node_failover == NODE_FAILOVER_ENABLED;
+        n->stops_pods = n->config->node_failover == NODE_FAILOVER_ENABLED;
+        return 1;
 }
 
 static const char *runtime_socket(char out[PATH_MAX]) {
@@ -212,21 +229,28 @@ static int leave(const struct node *n, const struct waiting *limit, struct halt_
                                   .containers = &containers,
                                   .pods = pods,
                                   .api.node = n->name };
-        pid_t child;
-        int r;
+        struct handover roles = { .config = n->config, .limit_us = HANDOVER_STEP_US };
+        int r = 0;
 
         if (n->master) /* its own API server may be the reason for the reboot */
                 plan.api.servers[1] = config_endpoint_url(n->config, endpoint);
-        run_step("the kubelet", stop_kubelet, NULL, UNIT_US);
-        child = child_start(announce, &(struct announcement){ &plan.api, limit, pods });
-        r = find_containers(plan.socket, &containers, e);
-        (void)child_await(child, limit);
-        if (n->master)
+        roles.kubelet_stopped = run_step("the kubelet", stop_kubelet, NULL, UNIT_US);
+        if (n->stops_pods) {
+                const pid_t child = child_start(announce, &(struct announcement){ &plan.api, limit, pods });
+
+                r = find_containers(plan.socket, &containers, e);
+                (void)child_await(child, limit);
+        }
+        if (n->master) {
+                run_step("the transfer of the etcd leadership", transfer_leadership, &roles, HANDOVER_US);
                 run_step("the agent", stop_agent, NULL, UNIT_US);
-        if (r < 0)
-                return r;
-        stop_pods(&plan);
-        return 0;
+        }
+        if (n->stops_pods && r == 0)
+                stop_pods(&plan);
+        /* Last, because the pods' Services and Jobs need the controllers while the pods stop. */
+        if (n->master)
+                run_step("the release of the Leases", release_leases, &roles, HANDOVER_US);
+        return r;
 }
 
 int halt_run(struct error *e) {

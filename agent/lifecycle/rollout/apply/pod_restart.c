@@ -4,8 +4,8 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/maintenance/handover.h"
 #include "agent/lifecycle/maintenance/restart.h"
-#include "agent/lifecycle/rollout/apply/leader_lease.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
 #include "agent/machine/runtime/cri_pods.h"
 #include "agent/setup/pods/control.h"
@@ -19,7 +19,7 @@ struct restarting {
         enum plan_direction way;
         uint64_t until_us;
         struct cri *cri;
-        time_t controllers_exited; /* 0: the controller manager is not known to have exited */
+        unsigned leases; /* the components whose release has failed so far */
 };
 
 /* ---- the manifests ---- */
@@ -70,6 +70,45 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
         return control_pod_hide_as(pod_of(p), mode, guarded ?: file->text[x->way], e);
 }
 
+/* ---- the handover ---- */
+
+#define ELECTED_PODS (PACE_PART(PLAN_CONTROLLER_MANAGER) | PACE_PART(PLAN_SCHEDULER))
+
+static struct handover handover_of(const struct config *c) {
+        return (struct handover){ .config = c, .limit_us = HANDOVER_STEP_US, .restarts = true };
+}
+
+/* etcd must stop before the probe expires, and the API server before it. So each of the two steps gets half
+ * of the spare time, or a failing handover would make each attempt too late. */
+static struct handover handover_before(const struct restarting *x) {
+        const uint64_t needed_us = facts_now_us() + (CONTROL_API_DRAIN_S + 1) * UINT64_C(1000000);
+        const uint64_t spare_us = x->until_us > needed_us ? x->until_us - needed_us : 0;
+        struct handover h = handover_of(x->config);
+
+        if (x->parts & PACE_PART(PLAN_ETCD) && spare_us / 2 < h.limit_us)
+                h.limit_us = spare_us / 2;
+        return h;
+}
+
+static unsigned components_of(unsigned pods) {
+        return (pods & PACE_PART(PLAN_CONTROLLER_MANAGER) ? 1U << COMPONENT_CONTROLLER_MANAGER : 0) |
+               (pods & PACE_PART(PLAN_SCHEDULER) ? 1U << COMPONENT_SCHEDULER : 0);
+}
+
+/* Hands over the roles of the parts, while the local API server still runs. */
+static int hand_over(struct restarting *x, struct error *e) {
+        const struct handover h = handover_before(x);
+        int r;
+
+        if (x->parts & PACE_PART(PLAN_ETCD))
+                handover_etcd(&h);
+        for (enum plan_part p = PLAN_CONTROLLER_MANAGER; p <= PLAN_SCHEDULER; p++)
+                if (x->parts & PACE_PART(p) && (r = hide(x, p, e)) < 0)
+                        return r;
+        x->leases = handover_leases(&h, components_of(x->parts));
+        return 0;
+}
+
 /* ---- the sequence ---- */
 
 static int overwrite(const struct restarting *x, unsigned parts, struct error *e) {
@@ -88,11 +127,10 @@ static int hide_etcd(const struct restarting *x, struct error *e) {
 }
 
 /* Waiting only saves time, so a container that does not exit is not an error. */
-static void await_exit(struct restarting *x, enum control_pod p) {
-        const bool exited = control_pod_await(x->cri, x->config->node_name, p, CONTAINER_DOWN);
-
-        if (exited && p == POD_CONTROLLER_MANAGER)
-                x->controllers_exited = time(NULL);
+static void await_exits(const struct restarting *x, unsigned pods) {
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
+                if (pods & PACE_PART(p))
+                        (void)control_pod_await(x->cri, x->config->node_name, pod_of(p), CONTAINER_DOWN);
 }
 
 /* Returns true if the pod's container is down, but the kubelet does not terminate the pod. */
@@ -135,26 +173,21 @@ static bool restart_stuck_kubelet(const struct restarting *x, unsigned pods) {
 }
 
 /* etcd is last, because a stopping API server removes its endpoint from the `kubernetes` Service there. */
-static int stop(struct restarting *x, unsigned pods, struct error *e) {
+static int stop(const struct restarting *x, unsigned pods, struct error *e) {
         bool was_stuck;
         int r;
 
-        for (enum plan_part p = PLAN_APISERVER; p <= PLAN_SCHEDULER; p++) {
-                if (!(pods & PACE_PART(p)))
-                        continue;
-                if ((r = hide(x, p, e)) < 0)
+        if (pods & PACE_PART(PLAN_APISERVER)) {
+                if ((r = hide(x, PLAN_APISERVER, e)) < 0)
                         return r;
-        }
-        if (pods & PACE_PART(PLAN_APISERVER))
                 control_pod_stop(x->cri, x->config->node_name, POD_APISERVER, CONTROL_API_DRAIN_S);
+        }
         if (pods & PACE_PART(PLAN_ETCD)) {
                 if ((r = hide_etcd(x, e)) < 0)
                         return r;
         }
         was_stuck = restart_stuck_kubelet(x, pods);
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
-                if (pods & PACE_PART(p))
-                        await_exit(x, pod_of(p));
+        await_exits(x, pods);
         if (!was_stuck) /* a container in a crash loop may have been up at the first check */
                 (void)restart_stuck_kubelet(x, pods);
         control_pods_settle();
@@ -171,11 +204,23 @@ static int start_etcd(const struct restarting *x, struct error *e) {
 }
 
 static int start(const struct restarting *x, struct error *e) {
-        int r = show_all(e);
+        const struct handover h = handover_of(x->config);
 
-        if (x->controllers_exited)
-                leader_lease_release(x->config->node_name, x->controllers_exited);
-        return r;
+        (void)handover_leases(&h, x->leases);
+        return show_all(e);
+}
+
+static int stop_for_restart(const struct restarting *x, unsigned pods, bool etcd_first, struct error *e) {
+        const int r = stop(x, pods, e);
+
+        return r == 0 && etcd_first ? start_etcd(x, e) : r;
+}
+
+/* Leaves the API server and etcd to the kubelet. */
+static int replace_slowly(const struct restarting *x, struct error *e) {
+        const int r = overwrite(x, x->parts & ~ELECTED_PODS, e);
+
+        return r == 0 && x->parts & ELECTED_PODS ? stop(x, x->parts & ELECTED_PODS, e) : r;
 }
 
 /* An API server that has crashed has no use for the operator's slower shutdown. */
@@ -189,7 +234,7 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
                 uint64_t until_us, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct restarting x = { .config = c, .plan = plan, .way = w, .until_us = until_us };
-        bool etcd_first;
+        bool etcd_first, is_slow;
         unsigned pods;
         int r, k;
 
@@ -203,11 +248,10 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
         if (cri_new(c->cri_socket, &cri, e) < 0)
                 return overwrite(&x, x.parts, e);
         x.cri = cri;
-        if (pods & PACE_PART(PLAN_APISERVER) && !may_stop_api_server(&x))
-                return overwrite(&x, x.parts, e);
-        r = stop(&x, pods, e);
-        if (r == 0 && etcd_first)
-                r = start_etcd(&x, e);
+        is_slow = pods & PACE_PART(PLAN_APISERVER) && !may_stop_api_server(&x);
+        r = hand_over(&x, e);
+        if (r == 0)
+                r = is_slow ? replace_slowly(&x, e) : stop_for_restart(&x, pods, etcd_first, e);
         /* Also after a failure, so that no manifest stays hidden. */
         k = start(&x, e);
         return r < 0 ? r : k;
@@ -218,7 +262,10 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 /* The lock of this step is never taken over (rule 4), and its verification begins after the wait. */
 enum { NEW_KUBELET_S = 300, OUTAGE_S = 60, SAMPLE_MS = 400 };
 
-void pod_restart_hide_all(void) {
+void pod_restart_hide_all(const struct config *c) {
+        const struct handover h = handover_of(c);
+
+        handover_etcd(&h);
         for (enum control_pod p = 0; p < CONTROL_PODS; p++)
                 (void)control_pod_hide(p, NULL);
 }
@@ -233,7 +280,7 @@ bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elap
 }
 
 /* Returns those of `pods` that are not known to have exited. A busy runtime may fail to respond. */
-static unsigned still_running(struct restarting *x, unsigned pods) {
+static unsigned still_running(const struct restarting *x, unsigned pods) {
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
                 enum container_state state;
 
@@ -245,8 +292,6 @@ static unsigned still_running(struct restarting *x, unsigned pods) {
                 if (state == CONTAINER_UP)
                         continue;
                 pods &= ~PACE_PART(p);
-                if (p == PLAN_CONTROLLER_MANAGER)
-                        x->controllers_exited = time(NULL);
         }
         return pods;
 }
@@ -266,6 +311,7 @@ bool pod_restart_by_kubelet(const struct config *c, unsigned failures) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct waiting w = wait_begin(0, 0);
+        const struct handover h = handover_of(c);
         struct restarting x = { .config = c };
         struct pod_restart_wait old = { 0 };
         struct error unused;
@@ -276,8 +322,11 @@ bool pod_restart_by_kubelet(const struct config *c, unsigned failures) {
         if (cri_new(c->cri_socket, &cri, &unused) == 0 && unit_bus_open(&b, NULL) == 0) {
                 x.cri = cri;
                 do {
+                        const unsigned before = pods;
+
                         wait_pause(SAMPLE_MS);
                         pods = still_running(&x, pods);
+                        x.leases |= handover_leases(&h, components_of(before & ~pods));
                 } while (pod_restart_waits(&old, pods, wait_seconds(&w)) && worth_waiting(b, failures));
         }
         return start(&x, &unused) == 0 && !pods;

@@ -8,8 +8,8 @@
  *    is that server's etcd, each of these requests hangs until it times out.
  *
  * So the manifests are hidden from the kubelet until the old containers have exited, and a local API server
- * stays down until its etcd runs again. A kubelet that ignores the removal is restarted. Blocks for a few
- * seconds. */
+ * stays down until its etcd runs again. A kubelet that ignores the removal is restarted. The pods first
+ * hand over their roles (agent/lifecycle/maintenance/handover.h). Blocks for a few seconds. */
 #ifndef AGENT_ROLLOUT_POD_RESTART_H
 #define AGENT_ROLLOUT_POD_RESTART_H
 
@@ -28,7 +28,7 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
  * Call pod_restart_hide_all() while no kubelet runs, and pod_restart_by_kubelet() once the new one has
  * started; `failures` is unit_failures() at that start. It waits for the old containers while that kubelet
  * runs, which can take minutes. Then it puts the manifests back, and returns true if they had exited. */
-void pod_restart_hide_all(void);
+void pod_restart_hide_all(const struct config *c);
 bool pod_restart_by_kubelet(const struct config *c, unsigned failures);
 
 struct pod_restart_wait { /* starts as zero */

@@ -124,7 +124,8 @@ int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct 
         return 0;
 }
 
-static int restart_kubelet(bool hide_pods, struct step *s, struct error *e) {
+/* Hides the manifests if `hidden` is the configuration of their master, and not if it is NULL. */
+static int restart_kubelet(const struct config *hidden, struct step *s, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
@@ -134,8 +135,8 @@ static int restart_kubelet(bool hide_pods, struct step *s, struct error *e) {
         if ((r = unit_daemon_reload(b, e)) < 0)
                 return r;
         /* The old kubelet must not see the manifests disappear, because it would stop the pods. */
-        if (hide_pods && unit_stop(b, UNIT_KUBELET, RESTART_S, NULL) == 0)
-                pod_restart_hide_all();
+        if (hidden && unit_stop(b, UNIT_KUBELET, RESTART_S, NULL) == 0)
+                pod_restart_hide_all(hidden);
         if ((r = unit_restart(b, UNIT_KUBELET, RESTART_S, e)) < 0)
                 return r;
         return step_read_unit(b, UNIT_KUBELET, s, e);
@@ -221,8 +222,8 @@ static int begin_checkpoints(const struct plan *plan, enum plan_part p, struct e
         return p == PLAN_KUBELET ? checkpoint_begin("", CHECKPOINT_KUBELET, e) : 0;
 }
 
-static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool hide_pods, struct step *s,
-               struct error *e) {
+static int put(struct plan *plan, enum plan_part p, enum plan_direction w, const struct config *hidden,
+               struct step *s, struct error *e) {
         int r;
 
         assert(!plan_part_is_pod(p));
@@ -236,7 +237,7 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool 
         if ((r = put_contents(plan, p, w, e)) < 0)
                 return r;
         if (p == PLAN_KUBELET)
-                r = restart_kubelet(hide_pods, s, e);
+                r = restart_kubelet(hidden, s, e);
         else if (p == PLAN_AGENT && plan->parts[p].restarts)
                 r = restart_agent(s, e);
         if (r < 0)
@@ -247,14 +248,14 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool 
 int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         struct step unused;
 
-        return put(plan, p, w, false, &unused, e);
+        return put(plan, p, w, NULL, &unused, e);
 }
 
 /* Applies a part as a step of its own, which may stop the pods. A rollback may not (rule 7). */
 static int apply(const struct config *c, struct plan *plan, enum plan_part p, struct step *s,
                  struct error *e) {
         bool replaces_pods = p == PLAN_KUBELET && plan->drains;
-        int r = put(plan, p, s->way, replaces_pods, s, e);
+        int r = put(plan, p, s->way, replaces_pods ? c : NULL, s, e);
 
         if (r == 0 && replaces_pods && pod_restart_by_kubelet(c, (unsigned)s->failures))
                 s->healthy_us = step_wall_us();
@@ -343,7 +344,7 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
         if (plan_part_is_pod(p))
                 r = restart_pods(c, plan, s.parts | PACE_PART(p), w, until_us, e);
         else
-                r = put(plan, p, w, false, &s, e);
+                r = put(plan, p, w, NULL, &s, e);
         if (r < 0)
                 return LOCK_IN_DOUBT;
         s.rolled_back = true;

@@ -59,7 +59,8 @@ static void add_condition(json_t *list, const char *type, bool status, int64_t c
                                                       time_of(changed_s)));
 }
 
-static json_t *status_of(const struct pod_status *s) {
+static json_t *status_of(const struct pod *p) {
+        const struct pod_status *s = &p->status;
         json_t *conditions = json_array();
 
         add_condition(conditions, "Ready", s->ready, s->ready_s);
@@ -68,7 +69,8 @@ static json_t *status_of(const struct pod_status *s) {
         add_condition(conditions, "PodScheduled", !s->unschedulable, s->scheduled_s);
         return json_pack("{s:s, s:o, s:[{s:{s:{s:o*}}}]}", "phase", s->running ? "Running" : "Pending",
                          "conditions", conditions, "containerStatuses", "state",
-                         s->running ? "running" : "waiting", "startedAt", time_of(s->started_s));
+                         s->running && !p->crashed ? "running" : "waiting", "startedAt",
+                         time_of(s->started_s));
 }
 
 static json_t *pod_object(const struct pod *p) {
@@ -76,34 +78,42 @@ static json_t *pod_object(const struct pod *p) {
         const bool is_deployment = p->app->kind == APP_DEPLOYMENT;
 
         return json_pack(
-                "{s:{s:s, s:o, s:o, s:o*, s:{s:s}, s:[{s:s, s:o, s:b}]}, s:{s:s, s:[{s:{s:s}}]}, s:o}",
+                "{s:{s:s, s:o, s:o, s:o*, s:{s:s, s:o}, s:[{s:s, s:o, s:b}]}, s:{s:s, s:[{s:{s:s}}]}, s:o}",
                 "metadata", "namespace", "a", "name", json_sprintf("app%d-%d", app, p->ordinal),
                 "creationTimestamp", time_of(p->created_s), "deletionTimestamp",
                 time_of(p->deleted_s ? p->deleted_s + p->app->stop_s : 0), "labels", "pod-template-hash", "h",
-                "ownerReferences", "kind", is_deployment ? "ReplicaSet" : kinds[p->app->kind], "name",
+                "controller-revision-hash", json_sprintf("r%d", p->revision), "ownerReferences", "kind",
+                is_deployment ? "ReplicaSet" : kinds[p->app->kind], "name",
                 json_sprintf("app%d%s", app, is_deployment ? "-h" : ""), "controller", true, "spec",
                 "nodeName", node_name(p->node), "volumes", "persistentVolumeClaim", "claimName", "data",
-                "status", status_of(&p->status));
+                "status", status_of(p));
 }
+
+#define OVER_QUOTA "pods \"p\" is forbidden: exceeded quota: q"
 
 /* As in Kubernetes, a StatefulSet counts its terminating and surplus pods as ready. */
 static json_t *controller_object(const struct app *a) {
-        int ready = 0, updated = 0, nodes = 0;
+        int ready = 0, nodes = 0;
 
         for (int i = 0; i < NODES; i++) {
                 const struct pod *p = a->replicas[i].pod;
 
                 ready += p && p->status.ready;
-                updated += p && p->revision == a->revision;
                 nodes += world.nodes[i].exists;
         }
         if (a->kind == APP_DAEMON)
                 return json_pack("{s:{s:i, s:i}}", "status", "numberReady", ready, "desiredNumberScheduled",
                                  nodes);
-        return json_pack("{s:{s:i, s:{s:s}}, s:{s:i, s:i, s:s}}", "spec", "replicas", a->wanted,
-                         "updateStrategy", "type", a->kind == APP_DEPLOYMENT ? "" : "RollingUpdate", "status",
-                         "readyReplicas", ready, "updatedReplicas", updated, "updateRevision",
-                         a->revision ? "new" : "");
+        if (a->kind == APP_DEPLOYMENT)
+                return json_pack("{s:{s:i}, s:{s:i, s:[{s:s, s:s, s:s}]}}", "spec", "replicas", a->wanted,
+                                 "status", "readyReplicas", ready, "conditions", "type", "ReplicaFailure",
+                                 "status", a->refused_s ? "True" : "False", "message", OVER_QUOTA);
+        return json_pack("{s:{s:i, s:i, s:s, s:{s:s, s:{s:i}}}, s:{s:i, s:o, s:o}}", "spec", "replicas",
+                         a->wanted, "minReadySeconds", (int)a->min_ready_s, "podManagementPolicy",
+                         a->parallel ? "Parallel" : "OrderedReady", "updateStrategy", "type", "RollingUpdate",
+                         "rollingUpdate", "partition", a->partition, "status", "readyReplicas", ready,
+                         "currentRevision", json_sprintf("r%d", a->current_revision), "updateRevision",
+                         json_sprintf("r%d", a->revision));
 }
 
 static const json_t *cached_controller(struct app *a) {
@@ -126,6 +136,15 @@ static int deliver(json_t *object, kube_object_fn fn, void *userdata) {
         return r;
 }
 
+static int list_events(const struct app *a, kube_object_fn fn, void *userdata) {
+        if (!a->refused_s)
+                return 0;
+        return deliver(json_pack("{s:s, s:s, s:o, s:{s:s}}", "reason", "FailedCreate", "message", OVER_QUOTA,
+                                 "lastTimestamp", time_of(a->refused_s), "involvedObject", "kind",
+                                 kinds[a->kind]),
+                       fn, userdata);
+}
+
 int sim_kube_query_each(struct kube *k, const struct kube_query *q, kube_object_fn fn, void *userdata,
                         char ret_version[KUBE_VERSION_SIZE], struct error *e) {
         int r = 0;
@@ -133,6 +152,8 @@ int sim_kube_query_each(struct kube *k, const struct kube_query *q, kube_object_
         (void)k, (void)ret_version;
         if (world.now_s < world.api_fails_until_s)
                 return error_file(e, -EAGAIN, NULL, "connection refused");
+        if (q->warnings_of)
+                return list_events(&world.apps[q->warnings_of[3] - '0'], fn, userdata);
         if (q->ref.name)
                 return fn(userdata, cached_controller(&world.apps[q->ref.name[3] - '0']), false);
         for (int node = 0; r == 0 && node < NODES; node++)

@@ -1,7 +1,7 @@
 /* The nodes, kubelets, controllers and the scheduler, and the events that triarch does not cause. */
 #include "tests/sim/leave_world.h"
 
-enum { TOLERATION_S = 300, FLAP_S = 200 };
+enum { TOLERATION_S = 300, FLAP_S = 200, CRASH_S = 7 };
 
 static void touch(struct pod *p) {
         json_decref(TAKE_PTR(p->object));
@@ -34,9 +34,18 @@ static void pod_delete(struct pod *p) {
 }
 
 static void pod_create(struct app *a, int ordinal) {
+        const int revision = ordinal < a->partition ? a->current_revision : a->revision;
+
+        if (world.now_s < a->quota_until_s) {
+                if (!a->refused_s)
+                        json_decref(TAKE_PTR(a->object));
+                a->refused_s = world.now_s;
+                return;
+        }
+        a->refused_s = 0;
         for (struct pod *p = world.pods; p < world.pods + PODS; p++)
                 if (!p->app) {
-                        *p = (struct pod){ a, ordinal, NO_NODE, a->revision, .created_s = world.now_s };
+                        *p = (struct pod){ a, ordinal, NO_NODE, revision, .created_s = world.now_s };
                         a->replicas[ordinal].pod = p;
                         touch(p);
                         return;
@@ -46,7 +55,8 @@ static void pod_create(struct app *a, int ordinal) {
 bool pod_serves(const struct pod *p) {
         enum defect defect;
 
-        if (!p || p->deleted_s || !p->starts_s || world.now_s < p->starts_s + p->app->start_s)
+        if (!p || p->app->crashes || p->deleted_s || !p->starts_s ||
+            world.now_s < p->starts_s + p->app->start_s)
                 return false;
         defect = p->app->replicas[p->ordinal].defect;
         return defect == DEFECT_NONE || (defect == DEFECT_FLAPS && world.now_s % FLAP_S == 0);
@@ -164,8 +174,8 @@ static void schedule(struct pod *p) {
                 p->binds_s = world.now_s + (p->status.unschedulable ? between(0, 10) : 0);
         if (world.now_s < p->binds_s)
                 return;
-        do
-                p->node = (int)between(0, NODES - 1);
+        do /* a master in maintenance is the interesting choice */
+                p->node = world.lock && one_in(2) ? world.lock->node : (int)between(0, NODES - 1);
         while (!node_suits(p->app, r, p->node, true));
         p->status = (struct pod_status){ .scheduled_s = world.now_s };
         touch(p);
@@ -212,6 +222,11 @@ static void step_pod(struct pod *p) {
         p->app->replicas[p->ordinal].planned &= !pod_serves(p);
         ready = pod_serves(p) && (p->app->kind != APP_VAULT || p->active);
         set_status(p, running, ready, ready, running ? p->starts_s : 0);
+        if (p->app->crashes && running && (world.now_s + p->ordinal) % CRASH_S == 0) {
+                p->crashed = !p->crashed;
+                p->status.containers_s = world.now_s;
+                touch(p);
+        }
 }
 
 /* ---- the controllers ---- */
@@ -237,6 +252,43 @@ static void elect(struct app *a) {
                 candidate->active = true;
 }
 
+bool app_is_set(const struct app *a) {
+        return a->kind == APP_SET || a->kind == APP_ORDERED;
+}
+
+int app_next_outdated(const struct app *a) {
+        for (int i = a->wanted; i-- > a->partition;)
+                if (a->replicas[i].pod && !a->replicas[i].pod->deleted_s &&
+                    a->replicas[i].pod->revision != a->revision)
+                        return i;
+        return -1;
+}
+
+static void update(struct app *a) {
+        const int next = app_next_outdated(a);
+        const int64_t paused_s = a->pauses_s;
+        bool pauses = false;
+
+        a->pauses_s = 0;
+        if (next < 0 && a->partition == 0 && a->current_revision != a->revision) {
+                a->current_revision = a->revision;
+                json_decref(TAKE_PTR(a->object));
+        }
+        for (int i = 0; next >= 0 && i < a->wanted; i++) {
+                const struct pod *p = a->replicas[i].pod;
+
+                if (p && a->parallel && i <= next)
+                        continue;
+                if (!is_ready(p))
+                        return;
+                pauses |= world.now_s < p->status.ready_s + a->pause_s;
+        }
+        if (pauses)
+                a->pauses_s = paused_s ?: world.now_s;
+        else if (next >= 0)
+                pod_delete(a->replicas[next].pod);
+}
+
 static void control(struct app *a) {
         const bool is_whole = count_ready(a, a->wanted) == a->wanted;
 
@@ -250,11 +302,13 @@ static void control(struct app *a) {
                 if (i >= a->wanted && r->pod && (is_whole || a->kind != APP_ORDERED))
                         pod_delete(r->pod);
         }
-        for (int i = a->wanted; is_whole && i-- > 0;)
-                if (a->replicas[i].pod->revision != a->revision) {
-                        pod_delete(a->replicas[i].pod);
-                        break;
-                }
+        if (world.now_s == a->rolls_back_s) {
+                trace("app%d is rolled back", (int)(a - world.apps));
+                a->revision--;
+                json_decref(TAKE_PTR(a->object));
+                world.changed_s = world.now_s;
+        }
+        update(a);
         if (a->kind == APP_VAULT)
                 elect(a);
 }
@@ -271,7 +325,7 @@ static void observe(struct app *a) {
                         continue;
                 r->down_s = pod_serves(r->pod) ? 0 : r->down_s ?: world.now_s;
                 r->shown_s = is_shown_missing(a, r->pod) ? r->shown_s ?: world.now_s : 0;
-                if (r->down_s || r->shown_s || r->pod->revision != a->revision ||
+                if (r->down_s || r->shown_s || app_next_outdated(a) >= 0 ||
                     r->pod->status.started_s != r->pod->starts_s)
                         a->short_s = world.now_s;
         }
@@ -301,13 +355,18 @@ static void create_app(struct app *a, int first_home) {
         a->start_s = a->kind == APP_VAULT ? between(1, 8) : between(5, one_in(3) ? 500 : 60);
         a->stop_s = between(1, one_in(4) ? 90 : 10);
         a->recreate_s = a->kind == APP_OPERATOR ? between(0, 12) : 0;
+        a->parallel = a->kind == APP_SET && !one_in(3);
+        a->min_ready_s = app_is_set(a) && !one_in(3) ? between(10, 120) : 0;
+        a->pause_s = between(a->min_ready_s, 2 * a->min_ready_s);
+        a->partition = app_is_set(a) && one_in(4);
         if (a->kind == APP_VAULT || a->kind == APP_DAEMON)
                 a->wanted = a->kind == APP_VAULT ? 3 : NODES;
         for (int i = 0; i < NODES; i++)
                 a->replicas[i].home =
                         a->kind == APP_DAEMON ? i : first_home + (offset + i) % (NODES - first_home);
-        trace("app%d: kind %d, %d replicas, pinned %d, budget %d", (int)(a - world.apps), (int)a->kind,
-              a->wanted, a->pinned, (int)a->budget);
+        trace("app%d: kind %d, %d replicas, pinned %d, budget %d, parallel %d, partition %d, pause %d s",
+              (int)(a - world.apps), (int)a->kind, a->wanted, a->pinned, (int)a->budget, a->parallel,
+              a->partition, (int)a->pause_s);
 }
 
 void cluster_create(void) {
@@ -326,8 +385,23 @@ void cluster_create(void) {
                 create_app(&world.apps[i], dedicated ? MASTERS : 0);
 }
 
+static void begin_update(struct app *a) {
+        a->revision++;
+        a->rolls_back_s = one_in(2) ? world.now_s + between(1, 2 * (a->start_s + a->pause_s) + 60) : 0;
+}
+
+/* It also lacks a pod, so that a controller always seems about to act. */
+static void begin_crashes(struct app *a) {
+        a->crashes = true;
+        a->quota_until_s = NEVER;
+        for (struct replica *r = a->replicas; r < a->replicas + REPLICAS; r++)
+                r->defect = DEFECT_NEVER_READY;
+        if (a->replicas[a->wanted - 1].pod)
+                pod_delete(a->replicas[a->wanted - 1].pod);
+}
+
 static void disturb_app(struct app *a) {
-        const int ordinal = (int)between(0, a->wanted - 1), event = (int)between(0, 3);
+        const int ordinal = (int)between(0, a->wanted - 1), event = (int)between(0, 8);
         struct replica *r = &a->replicas[ordinal];
 
         if (a->kind == APP_DAEMON || (a->kind == APP_VAULT && event > 0))
@@ -336,18 +410,25 @@ static void disturb_app(struct app *a) {
         json_decref(TAKE_PTR(a->object));
         if (event == 0 && r->pod)
                 pod_delete(r->pod);
-        else if (event == 1)
-                a->revision++;
+        else if (event == 1 || event == 4)
+                begin_update(a);
         else if (event == 2)
                 a->wanted = (int)between(2, REPLICAS);
-        else if (event == 3)
+        else if (event >= 7 && a->kind == APP_ORDERED && a->wanted > 2 && a->replicas[0].pod) {
+                a->wanted--; /* the surplus pod stays until that replica is back */
+                pod_delete(a->replicas[0].pod);
+        } else if (event == 3)
                 r->defect = one_in(2) ? DEFECT_NEVER_READY : DEFECT_FLAPS;
+        else if (event == 5 && (app_is_set(a) || a->kind == APP_DEPLOYMENT))
+                a->quota_until_s = world.now_s + between(100, 3000);
+        else if (event == 6 && app_is_set(a))
+                begin_crashes(a);
         for (r = a->replicas + a->wanted; r < a->replicas + REPLICAS; r++)
                 r->down_s = r->shown_s = 0;
 }
 
 void cluster_disturb(void) {
-        const int node = (int)between(0, NODES - 1), event = (int)between(0, 7);
+        const int node = (int)between(0, NODES - 1), event = (int)between(0, 10);
 
         world.changed_s = world.now_s;
         if (event <= 1) {
@@ -362,4 +443,14 @@ void cluster_disturb(void) {
                 world.api_fails_until_s = world.now_s + between(3, one_in(4) ? 1200 : 25);
         } else
                 disturb_app(&world.apps[between(0, world.n_apps - 1)]);
+}
+
+void cluster_move_pod(void) {
+        const struct app *a = &world.apps[between(0, world.n_apps - 1)];
+
+        if (!a->pinned && a->kind != APP_DAEMON && a->replicas[0].pod &&
+            count_ready(a, a->wanted) == a->wanted) {
+                trace("app%d-0 is deleted", (int)(a - world.apps));
+                pod_delete(a->replicas[0].pod);
+        }
 }

@@ -7,6 +7,7 @@ enum {
         SLACK_S = 2 * POLL_S,  /* until a node acts on a deadline */
         MARGIN_S = 2 * SKEW_S, /* between two masters' clocks */
         KILLED_S = 20,
+        DOUBT_S = 20,
         FUTILE_S = 90,
         OVERTAKES = 2,
 };
@@ -25,6 +26,18 @@ static int count_on(const struct app *a, unsigned nodes, bool (*counts)(const st
 
 static bool is_running(const struct pod *p) {
         return p->status.running && !p->deleted_s;
+}
+
+static bool exists(const struct pod *) {
+        return true;
+}
+
+static bool is_reported_ready(const struct pod *p) {
+        return p->status.ready && !p->deleted_s;
+}
+
+static bool is_over_quota(const struct app *a, const struct replica *r) {
+        return !r->pod && a->refused_s;
 }
 
 static bool has_replicas(const struct app *a) {
@@ -56,6 +69,8 @@ static void check_absence(const struct work *w, const struct rule_verdict *v) {
 static bool has_hope(const struct work *w, const struct app *a, const struct rule_verdict *v) {
         bool node_away = v->absence && !v->absence->removal;
 
+        if (a->pauses_s)
+                return true;
         for (int node = 0; node < NODES; node++)
                 node_away |= node != w->node && node_is_away(node);
         for (const struct replica *r = a->replicas; r < a->replicas + NODES; r++) {
@@ -63,6 +78,8 @@ static bool has_hope(const struct work *w, const struct app *a, const struct rul
                         v->absence || world.now_s < r->touched_s + a->stop_s + limit_of(w) + MARGIN_S;
 
                 if (r->pod && r->pod->status.unschedulable && !node_away)
+                        continue;
+                if (is_over_quota(a, r))
                         continue;
                 if (is_recent &&
                     (r->down_s || r->shown_s || (r->pod && (r->pod->deleted_s || a->kind == APP_VAULT))))
@@ -75,7 +92,8 @@ static void check_necessary(struct work *w, const struct rule_verdict *v) {
         const struct app *a = w->seen.app;
         const bool is_shortage = v->reason == RULE_SHORT || v->reason == RULE_STALE;
 
-        if (a->kind == APP_JOB || count_on(a, w->members, is_running) == 0)
+        if (a->kind == APP_JOB ||
+            count_on(a, w->members, app_next_outdated(a) >= 0 ? exists : is_running) == 0)
                 violate(INVARIANT_NECESSARY, "the node has no replica of the application");
         if (a->kind == APP_DAEMON &&
             !(is_shortage && v->absence && !v->absence->batch == (w->kind != WORK_UPGRADE)))
@@ -92,6 +110,32 @@ static void check_necessary(struct work *w, const struct rule_verdict *v) {
         w->seen.futile_s = is_shortage && !has_hope(w, a, v) ? w->seen.futile_s ?: world.now_s : 0;
         if (w->seen.futile_s && world.now_s > w->seen.futile_s + FUTILE_S + MARGIN_S)
                 violate(INVARIANT_NECESSARY, "no replica can be expected back");
+}
+
+/* Only a departure or a failure of the API gives an application without a ready pod its seconds again. */
+static void check_broken(struct work *w, const struct rule_verdict *v, bool is_same) {
+        const bool is_broken =
+                v->waits && w->seen.app && !v->absence && count_on(w->seen.app, ~0U, is_reported_ready) == 0;
+        int64_t *since_s = &w->seen.broken_s;
+
+        if (!is_broken || !is_same || !*since_s)
+                *since_s = is_broken ? world.now_s : 0;
+        if (is_broken &&
+            world.now_s > MAX(*since_s, MAX(world.departure_s + KILLED_S, world.api_fails_until_s)) +
+                                  DOUBT_S + SLACK_S)
+                violate(INVARIANT_NECESSARY, "a broken application renews the wait");
+}
+
+/* Whatever the pods do, the second of the two printed times holds. A killed removal counts as a return, which
+ * a command that has just started may notice late. */
+static void check_printed_limit(struct work *w, int64_t limit_s) {
+        const struct observation *seen = &w->seen;
+        const int64_t settled_s = MAX(world.departure_s, seen->first_s) + KILLED_S + SLACK_S;
+
+        if (seen->limit_s && limit_s > seen->limit_s &&
+            MAX(settled_s, world.api_fails_until_s) < seen->asked_s)
+                violate(INVARIANT_BOUNDED, "the printed limit has moved");
+        w->seen.limit_s = limit_s;
 }
 
 static void check_bounded(struct work *w, int64_t deadline_s) {
@@ -117,6 +161,7 @@ void oracle_verdict(const struct rule_facts *f, const struct rule_verdict *v) {
         struct observation *seen = &w->seen;
         const struct app *app = v->application ? &world.apps[v->application->id.name[3] - '0'] : NULL;
         const int64_t deadline_s = v->deadline_s == NEVER ? NEVER : world.now_s + v->deadline_s - f->now_s;
+        const bool is_same = app == seen->app;
 
         if (world.now_s > seen->asked_s + SLACK_S) /* another master has had the lock */
                 *seen = (struct observation){ .first_s = world.now_s,
@@ -126,6 +171,8 @@ void oracle_verdict(const struct rule_facts *f, const struct rule_verdict *v) {
         if (w->members != 1U << w->node && app != seen->app && seen->deadline_s <= world.now_s)
                 seen->deadline_s = 0;
         seen->app = app;
+        check_broken(w, v, is_same);
+        check_printed_limit(w, v->waits && deadline_s != NEVER ? world.now_s + v->limit_s - f->now_s : 0);
         if (v->waits != (seen->deadline_s != 0) || (v->waits && deadline_s != seen->deadline_s))
                 trace("work %d: waits %d, reason %d, %s, pod %s, absence %s, until %lld",
                       (int)(w - world.works), v->waits, (int)v->reason,
@@ -155,8 +202,8 @@ static bool is_shown(const struct replica *r) {
 }
 
 static bool is_expected(const struct work *w, const struct app *a, const struct replica *r) {
-        if (!r->down_s || r->defect || world.now_s >= r->down_s + limit_of(w) - MARGIN_S ||
-            !replica_fits(a, r, false))
+        if (!r->down_s || r->defect || is_over_quota(a, r) ||
+            world.now_s >= r->down_s + limit_of(w) - MARGIN_S || !replica_fits(a, r, false))
                 return false;
         if (r->pod && r->pod->node != NO_NODE && (w->members >> r->pod->node & 1))
                 return false;
@@ -204,6 +251,27 @@ static void check_safe(const struct work *w, const struct app *a, unsigned nodes
                                 (int)(r - a->replicas));
 }
 
+/* Checks whether the update is going to take a replica elsewhere, while these nodes are out with another. */
+static void check_update(const struct work *w, const struct app *a, unsigned nodes) {
+        const int next = app_next_outdated(a);
+
+        if (!a->parallel || next < 0 || w->repairs || count_on(a, ~nodes, was_surveyed_as_ready) == 0)
+                return;
+        if (a->pauses_s && a->pauses_s < world.now_s - LATENCY_S &&
+            count_on(a, nodes, was_surveyed_as_ready) > 0)
+                violate(INVARIANT_SAFE, "the update of app%d only pauses", (int)(a - world.apps));
+        for (const struct replica *r = a->replicas + next + 1; r < a->replicas + a->wanted; r++) {
+                const struct pod *p = r->pod;
+
+                if (!p || p->node == NO_NODE || !(nodes >> p->node & 1) || r->defect || !is_shown(r))
+                        continue;
+                if (r->touched_s < world.now_s - LATENCY_S &&
+                    world.now_s < r->shown_s + limit_of(w) - MARGIN_S)
+                        violate(INVARIANT_SAFE, "the update of app%d waits for this node's pod",
+                                (int)(a - world.apps));
+        }
+}
+
 static void count_overtakes(const struct work *w, const struct app *a, unsigned *counted) {
         for (struct work *other = world.works; other < world.works + WORKS; other++) {
                 const bool was_first =
@@ -232,6 +300,8 @@ void oracle_leaves(unsigned nodes) {
         world.totals->limits += at_limit;
         w->out_apps = 0;
         for (const struct app *a = world.apps; a < world.apps + world.n_apps; a++) {
+                if (!is_blind && !at_limit)
+                        check_update(w, a, nodes);
                 if (!has_replicas(a) || count_on(a, nodes, is_ready_and_serves) == 0 || is_blind)
                         continue;
                 w->out_apps |= 1U << (a - world.apps);

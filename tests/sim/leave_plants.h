@@ -4,11 +4,12 @@
 
 enum invariant {
         INVARIANT_NONE,
-        /* No departure takes the majority while a missing replica can return within the limit. Exceptions:
-         * the wait has lasted for the whole limit, the API has failed for 30 s, the work is a repair, or
-         * Kubernetes does not show an unplanned outage yet. */
+        /* No departure takes the majority while a missing replica can return within the limit, or while an
+         * update is about to take another. Exceptions: the wait has lasted for the whole limit, the API has
+         * failed for 30 s, the work is a repair, or Kubernetes does not show an unplanned outage yet. */
         INVARIANT_SAFE,
-        /* A wait names an application that has a pod on the node, and is short or about to be. */
+        /* A wait names an application that has a pod on the node, and is short or about to be. It is short
+         * if the application has no ready pod, or a quota blocks the replica. */
         INVARIANT_NECESSARY,
         /* A wait ends by its printed deadline unless the cluster changes, and within the limit unless another
          * node leaves or returns. Exception: a master is out, and no limit was given. */

@@ -6,9 +6,10 @@ import pathlib
 import re
 import sys
 
-FILES = ("drain/rule.c", "drain/replicas.c", "drain/sequence.c", "remove/evacuation.c")
+FILES = ("drain/rule.c", "drain/deadline.c", "drain/update.c", "drain/replicas.c", "drain/sequence.c", "remove/evacuation.c")
 IGNORED = "pod->crash_loops"  # the pods that are not awaited
 UNJUDGED = "!app->listed || @!is_at_risk(f, app)@"  # the applications whose replicas are not looked at
+REVISION = 'json_text(status, "updateRevision")'
 
 # The invariant that must fail, the fault, and the expressions that it replaces.
 PLANTS = (
@@ -21,12 +22,20 @@ PLANTS = (
     ("SAFE", "two nodes leave together", {"rule_enter(&f)": "false"}),
     ("SAFE", "a pod that moves to a master in maintenance is not seen", {"a->out && !a->batch && !a->removal": "false"}),
     ("SAFE", "an API that fails ends the wait at once", {"@r == -EAGAIN@;": "false"}),
+    ("SAFE", "the pause of minReadySeconds is not awaited", {"u->min_ready_s > 0": "false"}),
+    ("SAFE", "the rollback of an update is not seen",
+     {REVISION: f'strcmp(json_text(status, "currentRevision"), {REVISION}) ? {REVISION} : ""'}),
+    ("SAFE", "a node leaves while an update waits for its pod", {"u->rolls && u->last_outdated && position > u->last_outdated": "false"}),
+    ("NECESSARY", "the pods below a partition count as an update", {"position > u->partition": "true"}),
+    ("NECESSARY", "each restart in a broken application renews the wait", {"(@!rule_serves(app)@) return": "false", "|= @!rule_serves(app)@": "false"}),
+    ("NECESSARY", "a replica that a quota blocks is awaited for the whole limit", {"app->over_quota && app->listed": "false"}),
     ("NECESSARY", "a DaemonSet makes masters and workers wait", {"app && app->daemon": "false"}),
     ("NECESSARY", "a node waits for a pod that no longer fits", {"!f->node_away": "false"}),
     ("NECESSARY", "a node waits for a replica that has long been broken", {"RULE_SHORT, @since_s + f->limit_s@": "f->now_s + f->limit_s"}),
     ("NECESSARY", "a repair waits for a broken application", {"f->repairs || app->sibling": "app->sibling"}),
     ("BOUNDED", "a blocked batch delays a master without a limit", {"a->batch || a->removal": "a->removal"}),
     ("BOUNDED", "a pod that keeps failing renews the wait", {"m->begun_s && v->deadline_s != RULE_NO_DEADLINE": "false"}),
+    ("BOUNDED", "each change moves the printed limit", {"v->limit_s = @wall_time(f, m->begun_s)@": "wall_time(f, m->printed_s ? m->begun_s : f->uptime_s)"}),
     ("CLEAN", "Ctrl-C leaves a removal in the record", {"old[i].sa_handler != SIG_IGN": "false"}),
     ("CLEAN", "a killed removal does not expire", {"a->removal && is_silent": "false"}),
     ("FAIR", "the wait for other removals counts as the drain", {"@s->memory->waits@) { await": "false"}),

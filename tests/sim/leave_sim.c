@@ -1,7 +1,7 @@
 /* Checks the invariants of leave_plants.h in random histories, and then that each planted fault violates one.
  *
- *      leave_sim SEED HISTORIES    exit status 0 if the invariants hold and every fault is found
- *      leave_sim SEED              prints one history */
+ *      leave_sim SEED HISTORIES [FIRST-FAULT]    exit status 0 if the invariants hold and every fault is
+ * found leave_sim SEED                            prints one history */
 #include "tests/sim/leave_world.h"
 #include <stdarg.h>
 
@@ -84,6 +84,8 @@ static enum invariant run_history(unsigned long seed, struct totals *totals, boo
 
                 if (has_events && one_in(calm_s))
                         cluster_disturb();
+                if (world.lock && world.lock->out && !world.lock->drains && one_in(100))
+                        cluster_move_pod();
                 cluster_step();
                 if (has_events && one_in(600))
                         work_start_random();
@@ -132,7 +134,8 @@ int main(int argc, char **argv) {
         if (!invariants_hold(seed, strtoul(argv[2], NULL, 10)))
                 return 1;
         passed = true;
-        for (leave_plant = 1; leave_faults[leave_plant - 1].text; leave_plant++)
+        for (leave_plant = argc > 3 ? (int)strtol(argv[3], NULL, 10) : 1; leave_faults[leave_plant - 1].text;
+             leave_plant++)
                 passed &= fault_is_found(&leave_faults[leave_plant - 1]);
         return !passed;
 }

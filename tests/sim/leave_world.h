@@ -39,7 +39,8 @@ struct pod {
         int ordinal, node, revision;
         bool replaced; /* it terminates, and its Deployment has moved on */
         int64_t created_s, binds_s, starts_s, deleted_s;
-        bool active; /* Vault's leader */
+        bool active;  /* Vault's leader */
+        bool crashed; /* its container has just exited, in an application that crashes */
         struct pod_status {
                 bool reported, running, ready, containers_ready, unschedulable;
                 int64_t started_s, ready_s, containers_s, scheduled_s, sandbox_s;
@@ -64,7 +65,13 @@ struct app {
         enum app_kind kind;
         enum budget budget;
         bool pinned;
-        int wanted, revision;
+        bool parallel; /* its update ignores the pods with lower ordinals, as from Kubernetes 1.34 to 1.36 */
+        bool crashes;  /* no pod will be ready again, and one of them restarts every few seconds */
+        int wanted, revision, current_revision, partition;
+        int64_t min_ready_s, pause_s; /* the second is how long the controller really takes */
+        int64_t pauses_s;             /* since when only that pause holds the update up; otherwise 0 */
+        int64_t rolls_back_s;
+        int64_t quota_until_s, refused_s; /* it can create no pod; when it last tried */
         int64_t start_s, stop_s, recreate_s;
         int64_t short_s; /* when it last lacked a replica */
         struct replica replicas[NODES];
@@ -88,6 +95,8 @@ struct work {
         struct observation { /* the oracle's, since the last departure */
                 int64_t first_s, asked_s, waits_s, steady_s, deadline_s, failing_s, futile_s;
                 int64_t queued_s, drains_s;
+                int64_t limit_s;       /* as it was last printed */
+                int64_t broken_s;      /* since when the verdicts name an application without a ready pod */
                 const struct app *app; /* that the last verdict has named */
                 unsigned overtaken;
         } seen;
@@ -128,11 +137,16 @@ void trace(const char *format, ...) PRINTF_LIKE(1, 2);
 void cluster_create(void);
 void cluster_step(void);
 void cluster_disturb(void);
+/* Deletes a pod that can run on any node. */
+void cluster_move_pod(void);
 void node_power_off(int node, int64_t for_s, bool planned);
 void node_delete(int node);
 bool node_is_away(int node);
 /* Returns true when the node has no pod left that a drain removes. */
 bool node_evict(int node, bool planned);
+bool app_is_set(const struct app *a);
+/* Returns the highest ordinal that the update has yet to replace, or -1. */
+int app_next_outdated(const struct app *a);
 bool pod_serves(const struct pod *p);
 bool replica_fits(const struct app *a, const struct replica *r, bool now);
 

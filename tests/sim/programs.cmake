@@ -62,8 +62,8 @@ target_compile_definitions(loss_sim PRIVATE LOSS_SWITCHES)
 target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
 
 # The wait for applications (agent/lifecycle/drain/rule.h). The copies with planted faults replace those in the libraries.
-set(leave_planted planted_rule.c planted_replicas.c planted_sequence.c planted_evacuation.c planted_table.c)
-set(leave_originals drain/rule.c drain/replicas.c drain/sequence.c remove/evacuation.c)
+set(leave_planted planted_rule.c planted_deadline.c planted_update.c planted_replicas.c planted_sequence.c planted_evacuation.c planted_table.c)
+set(leave_originals drain/rule.c drain/deadline.c drain/update.c drain/replicas.c drain/sequence.c remove/evacuation.c)
 list(TRANSFORM leave_originals PREPEND ${CMAKE_SOURCE_DIR}/agent/lifecycle/)
 add_custom_command(OUTPUT ${leave_planted} DEPENDS sim/leave_plants.py ${leave_originals}
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim/leave_plants.py ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,6 +1,8 @@
 #include "agent/lifecycle/drain/replicas.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/dns/pods.h"
+#include "agent/lifecycle/drain/refusal.h"
+#include "agent/lifecycle/drain/update.h"
 #include <errno.h>
 #include <sys/param.h>
 
@@ -12,14 +14,22 @@ enum { NODES_LIMIT_S = 4, LISTS_LIMIT_S = 8 };
 
 struct application { /* a record of rule_facts.applications */
         struct rule_application facts;
-        int64_t first_ordinal, listed_ready;
+        struct update_course update;
+        int64_t listed_ready;
         bool has_set_label, is_listing;
+        bool frees_quota;    /* one of its pods is terminating, and still counts against a quota */
+        struct own_replica { /* of its unready pods on the first node, the one with the highest position */
+                int64_t position;
+                enum replica_state state;
+                struct missing_replica replica;
+        } own;
 };
 
 struct share { /* the pods of one application on one node */
         struct application *application;
         size_t node;
         int64_t ready, unready;
+        int64_t restarting; /* 1 + the highest ordinal of its pods that are is_restarting() */
 };
 
 struct census {
@@ -80,41 +90,48 @@ static int64_t family_of(const struct survey_pod *pod) {
         return hash;
 }
 
+/* Such a pod serves no one, but an update may be waiting for it. */
+static bool is_restarting(const struct survey_pod *pod) {
+        return (pod->terminating || pod->pending) && !strcmp(pod->application.kind, "StatefulSet") &&
+               is_name(pod->application.name);
+}
+
 static int on_own_pod(void *userdata, const struct survey_pod *pod) {
         struct census *c = userdata;
-        struct application *a = is_own(pod) ? ensure(c, &pod->application) : NULL;
+        struct application *a = is_own(pod) || is_restarting(pod) ? ensure(c, &pod->application) : NULL;
         struct share *share;
         char key[64];
 
         snprintf(key, sizeof key, "%zu %p", c->node, (void *)a);
         if (!a || !(share = survey_table_ensure(&c->shares, key, sizeof *share)))
                 return 0;
-        *share = (struct share){ a, c->node, share->ready + pod->ready, share->unready + !pod->ready };
-        a->facts.here += pod->ready; /* at most; admit() corrects it */
+        share->application = a;
+        share->node = c->node;
         a->facts.daemon = pod->role == SURVEY_POD_DAEMON;
         a->facts.stateful |= !a->facts.daemon && survey_pod_is_stateful(pod);
-        a->facts.family = family_of(pod);
         a->has_set_label = *json_text(pod->labels, SET_LABEL) != '\0';
+        if (is_restarting(pod)) {
+                share->restarting =
+                        MAX(share->restarting, update_course_position(&(struct update_course){ 0 }, pod));
+                return 0;
+        }
+        share->ready += pod->ready;
+        share->unready += !pod->ready;
+        a->facts.here += pod->ready; /* at most; admit() corrects it */
+        a->facts.family = family_of(pod);
         return 0;
 }
 
-static int on_controller(void *userdata, const json_t *object, bool deleted) {
+static int on_controller(void *userdata, const json_t *object, bool) {
         const json_t *spec = json_object_get(object, "spec"), *status = json_object_get(object, "status");
-        const json_t *strategy = json_object_get(spec, "updateStrategy");
         struct application *a = userdata;
         struct rule_application *app = &a->facts;
 
-        (void)deleted;
         app->by_pods = false;
         app->wanted = json_int(spec, "replicas") + json_int(status, "desiredNumberScheduled");
         app->ready = json_int(status, "readyReplicas") + json_int(status, "numberReady");
-        app->updating =
-                !strcmp(json_text(strategy, "type"), "RollingUpdate") &&
-                strcmp(json_text(status, "currentRevision"), json_text(status, "updateRevision")) != 0 &&
-                json_int(status, "updatedReplicas") +
-                                json_int(json_object_get(strategy, "rollingUpdate"), "partition") <
-                        app->wanted;
-        a->first_ordinal = json_int(json_object_get(spec, "ordinals"), "start");
+        a->update = update_course_parse(object);
+        refusal_parse(object, app);
         return 0;
 }
 
@@ -123,8 +140,9 @@ static int read_controller(struct kube *k, struct application *a, struct error *
         static const char *const kinds[] = { "DaemonSet", "Deployment", "ReplicaSet", "StatefulSet" };
         const struct kube_query q = {
                 .ref = { "apps/v1", a->facts.id.kind, a->facts.id.namespace, a->facts.id.name },
-                .fields = "spec{replicas ordinals updateStrategy} status{readyReplicas updatedReplicas "
-                          "currentRevision updateRevision numberReady desiredNumberScheduled}",
+                .fields = "metadata{generation} spec{replicas " UPDATE_SPEC_FIELDS
+                          "} status{readyReplicas numberReady desiredNumberScheduled " UPDATE_STATUS_FIELDS
+                          " " REFUSAL_STATUS_FIELDS "}",
         };
         int r = 0;
 
@@ -168,10 +186,8 @@ static int read_node(struct census *c, const char *node, struct error *e) {
 
 /* An ordered StatefulSet keeps the pods beyond its size until all others are ready. */
 static bool is_surplus(const struct application *a, const struct survey_pod *pod) {
-        const char *ordinal = strrchr(pod->ref.name, '-');
-
-        return !a->facts.by_pods && a->facts.stateful && ordinal &&
-               strtoll(ordinal + 1, NULL, 10) >= a->first_ordinal + a->facts.wanted;
+        return !a->facts.by_pods && a->facts.stateful &&
+               update_course_position(&a->update, pod) > a->facts.wanted;
 }
 
 static enum replica_state state_of(const struct survey_pod *pod) {
@@ -182,33 +198,64 @@ static enum replica_state state_of(const struct survey_pod *pod) {
         return pod->running ? REPLICA_UNREADY : REPLICA_DOWN;
 }
 
-static int on_replica(void *userdata, const struct survey_pod *pod) {
-        const struct census *c = userdata;
-        struct application *a = find(c, &pod->application);
-        const enum replica_state state = state_of(pod);
-        struct rule_application *app;
-        bool is_here;
+static void add_missing(struct rule_application *app, enum replica_state state,
+                        const struct missing_replica *replica) {
+        if (replica->since_s > app->missing[state].since_s)
+                app->missing[state] = *replica;
+}
 
-        if (!a || !a->is_listing || is_surplus(a, pod))
-                return 0;
-        app = &a->facts;
-        /* A ReplicaSet replaces a pod as soon as it terminates. */
-        if (pod->terminating ? !app->stateful && !app->by_pods : pod->role == SURVEY_POD_FINISHED)
-                return 0;
-        app->pods++;
-        a->listed_ready += pod->ready;
-        if (pod->ready)
-                return 0;
+static void add_unready(const struct census *c, struct application *a, const struct survey_pod *pod) {
+        const enum replica_state state = state_of(pod);
+        const int64_t position = update_course_position(&a->update, pod);
+        /* In a batch, a pod that the first node's share lacks is missing for the other nodes. */
+        const bool is_here = !strcmp(pod->node, c->facts->self.node) && (!c->is_batch || is_own(pod));
+        struct missing_replica replica = { .since_s = pod->changed };
+        struct rule_application *app = &a->facts;
+
         app->unschedulable += state == REPLICA_UNSCHEDULABLE;
         if (state == REPLICA_UNREADY && (!app->standby_s || pod->changed < app->standby_s))
                 app->standby_s = pod->changed;
-        /* In a batch, a pod that the first node's share lacks is missing for the other nodes. */
-        is_here = !strcmp(pod->node, c->facts->self.node) && (!c->is_batch || is_own(pod));
-        if (pod->crash_loops || is_here || pod->changed <= app->missing[state].since_s)
+        if (pod->crash_loops)
+                return;
+        snprintf(replica.pod, sizeof replica.pod, "%.63s", pod->ref.name);
+        if (!is_here)
+                add_missing(app, state, &replica);
+        else if (position > a->own.position)
+                a->own = (struct own_replica){ position, state, replica };
+}
+
+static int on_replica(void *userdata, const struct survey_pod *pod) {
+        const struct census *c = userdata;
+        struct application *a = find(c, &pod->application);
+
+        if (!a || !a->is_listing || is_surplus(a, pod))
                 return 0;
-        app->missing[state].since_s = pod->changed;
-        snprintf(app->missing[state].pod, sizeof app->missing[state].pod, "%s", pod->ref.name);
+        a->frees_quota |= pod->grace_ends > c->facts->now_s;
+        /* A ReplicaSet replaces a pod as soon as it terminates. */
+        if (pod->terminating ? !a->facts.stateful && !a->facts.by_pods : pod->role == SURVEY_POD_FINISHED)
+                return 0;
+        a->facts.pods++;
+        a->listed_ready += pod->ready;
+        update_course_add(&a->update, pod);
+        if (!pod->ready)
+                add_unready(c, a, pod);
         return 0;
+}
+
+static void end_listing(const struct census *c, struct application *a, const struct waiting *limit) {
+        struct rule_application *app = &a->facts;
+
+        a->is_listing = false;
+        app->listed = true;
+        app->ready = a->listed_ready;
+        app->wanted = app->by_pods ? app->pods : app->wanted;
+        update_course_judge(&a->update, c->facts->now_s, app);
+        /* If that pod became ready just before its node stops, the update would take a second one. */
+        if (update_course_awaits(&a->update, a->own.position))
+                add_missing(app, a->own.state, &a->own.replica);
+        if (app->stateful && app->ready > 0 && app->pods < app->wanted && !wait_is_over(limit))
+                refusal_read(c->kube, c->facts->now_s, app);
+        app->over_quota &= !a->frees_quota;
 }
 
 /* Lists the namespace of the application at `first`, for all that need it. */
@@ -230,12 +277,8 @@ static int list_namespace(struct census *c, size_t first, const struct waiting *
         for (size_t i = first; r == 0 && i < all->n; i++) {
                 struct application *a = all->v[i];
 
-                if (!a->is_listing)
-                        continue;
-                a->is_listing = false;
-                a->facts.listed = true;
-                a->facts.ready = a->listed_ready;
-                a->facts.wanted = a->facts.by_pods ? a->facts.pods : a->facts.wanted;
+                if (a->is_listing)
+                        end_listing(c, a, limit);
         }
         return r;
 }
@@ -295,10 +338,14 @@ static void add_share(const struct share *s, int sign) {
 /* Adds the shares from `begin` to `end`, which are those of one node, unless that node is postponed. */
 static void admit(const struct census *c, struct sequence_node *node, size_t begin, size_t end) {
         for (size_t i = begin; i < end; i++) {
-                const struct share *s = c->shares.v[i];
+                struct share *s = c->shares.v[i];
+                const struct update_course *update = &s->application->update;
                 const struct rule_application *app = &s->application->facts;
                 const bool is_shared = app->here + app->unready_here > 0;
 
+                s->unready += update_course_awaits(update, s->restarting - update->first_ordinal);
+                if (s->ready + s->unready == 0)
+                        continue;
                 add_share(s, 1);
                 if (s->node > 0 && !rule_admits(c->facts, app, is_shared && node->drains))
                         node->postponed = true;

@@ -1,5 +1,6 @@
 /* The survey for rule.h. It costs one list for each node, one small request for each application, and at most
- * one list for each namespace with a stateful application, or with one that is short. */
+ * one list for each namespace with a stateful application, or with one that is short. A StatefulSet that
+ * lacks a pod costs a list of its Events. */
 #ifndef AGENT_DRAIN_REPLICAS_H
 #define AGENT_DRAIN_REPLICAS_H
 

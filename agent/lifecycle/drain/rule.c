@@ -5,10 +5,6 @@
 #define UNTIL_RETURN (RULE_NO_DEADLINE - 1)
 #define UNTIL_TURN   (RULE_NO_DEADLINE - 2)
 
-static int64_t wall_time(const struct rule_facts *f, int64_t uptime_s) {
-        return f->now_s - f->uptime_s + uptime_s;
-}
-
 /* A removal or a ticket ends with its process, so it is renewed every few seconds. A master is silent while
  * it reboots. */
 void rule_expire(struct rule_facts *f, struct rule_memory *m) {
@@ -20,12 +16,13 @@ void rule_expire(struct rule_facts *f, struct rule_memory *m) {
                 const int64_t seen_s = is_rewritten ? f->uptime_s : seen->uptime_s;
                 bool is_silent;
 
-                a->has_moved = absence_is_back(a) ? is_rewritten || seen->out : a->out && !seen->out;
-                *seen = (struct rule_sighting){ a->since_s, seen_s, a->out };
-                a->seen_s = MIN(wall_time(f, seen_s), a->since_s + RULE_SKEW_S);
+                a->seen_s = MIN(f->now_s - f->uptime_s + seen_s, a->since_s + RULE_SKEW_S);
                 is_silent = f->now_s - a->seen_s >= RULE_DOUBT_S;
                 if (a->removal && is_silent)
                         a->out = false;
+                /* Only now: to store that a removal has long been silent is no return. */
+                a->has_moved = absence_is_back(a) ? is_rewritten || seen->out : a->out && !seen->out;
+                *seen = (struct rule_sighting){ a->since_s, seen_s, a->out };
                 if (*a->node && (is_old || (a->ticket && is_silent)))
                         absences_drop(&f->record, i);
                 f->self.out |= a->out && absence_is_same(a, &f->self);
@@ -103,7 +100,8 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
 /* A replica may have been missing for hours of planned work, so its limit counts from the node's return. */
 static void judge_return(struct judgment *j, struct rule_verdict v, int64_t before) {
         const struct rule_application *app = v.application;
-        const int64_t needed = MIN(before, app->wanted), deadline_s = v.absence->since_s + j->facts->limit_s;
+        const int64_t deadline_s = v.absence->since_s + j->facts->limit_s;
+        int64_t needed = MIN(before, app->wanted);
         const bool may_fit = j->facts->node_away || !v.absence->removal;
 
         if (app->stale)
@@ -111,6 +109,10 @@ static void judge_return(struct judgment *j, struct rule_verdict v, int64_t befo
         v.wanted = app->by_pods ? before : 0;
         if (app->by_pods && app->listed && app->pods < before)
                 propose(j, v, RULE_SHORT, MIN(deadline_s, v.absence->seen_s + RULE_RECREATE_S));
+        if (app->over_quota && app->listed && app->pods < needed) { /* only the operator can change that */
+                propose(j, v, RULE_SHORT, MIN(deadline_s, v.absence->seen_s + RULE_DOUBT_S));
+                needed = app->pods;
+        }
         if (app->ready >= needed || app->ready + app->unready_here >= app->wanted)
                 return;
         if (may_fit || app->ready + app->unschedulable < needed)
@@ -143,7 +145,7 @@ static bool has_standbys(const struct rule_facts *f, const struct rule_applicati
 static bool is_unsettled(const struct rule_facts *f, const struct rule_verdict *v) {
         const struct rule_application *app = v->application;
 
-        if (app->pods < app->wanted || (app->updating && app->ready >= app->wanted))
+        if (app->pods < app->wanted || app->updating)
                 return true;
         /* It does not matter how long the pod has waited for that node. */
         return app->unschedulable > 0 && v->absence && f->now_s - v->absence->seen_s < RULE_RECREATE_S;
@@ -153,7 +155,7 @@ static void judge_replicas(struct judgment *j, struct rule_verdict v) {
         const struct rule_application *app = v.application;
         const struct rule_facts *f = j->facts;
         const bool standbys = has_standbys(f, app);
-        const bool serves = app->ready > 0 || app->here > 0; /* only the latter counts a surplus pod */
+        const bool serves = rule_serves(app);
 
         if (!app->listed || !is_at_risk(f, app))
                 return;
@@ -186,6 +188,9 @@ static void judge_application(struct judgment *j, const struct rule_application 
         if (v.absence)
                 judge_return(j, v, known ? known->ready_before : 0);
         judge_replicas(j, v);
+        /* The update deletes its next pod by then, and that pod is the next reason to wait. */
+        if (app->resumes_s && is_at_risk(f, app))
+                propose(j, v, RULE_SHORT, app->resumes_s + RULE_SKEW_S);
 }
 
 bool rule_needs_pods(const struct rule_facts *f, const struct rule_application *app) {
@@ -196,7 +201,7 @@ bool rule_needs_pods(const struct rule_facts *f, const struct rule_application *
                 was_removed |= (known->slots >> i & 1) && f->record.v[i].removal;
         /* A StatefulSet's status counts terminating and surplus pods as ready. */
         return app->by_pods || app->stateful || is_at_risk(f, app) ||
-               (was_removed && app->ready < app->wanted);
+               ((was_removed || *app->refusal) && app->ready < app->wanted);
 }
 
 bool rule_admits(const struct rule_facts *f, const struct rule_application *app, bool drains_several) {
@@ -210,7 +215,7 @@ bool rule_admits(const struct rule_facts *f, const struct rule_application *app,
         return j.latest.deadline_s <= f->now_s || j.latest.absence;
 }
 
-/* ---- the course of a wait ---- */
+/* ---- the verdict ---- */
 
 /* Only a pod itself shows that a controller without a status wants it, so its deletion leaves no trace. */
 static void judge_deletion(struct judgment *j, struct rule_memory *m, const struct rule_application *app) {
@@ -220,113 +225,57 @@ static void judge_deletion(struct judgment *j, struct rule_memory *m, const stru
                 m->terminating = (struct rule_deletion){ app->id, app->pods };
 }
 
-static uint64_t digest_of(const struct rule_facts *f, const struct rule_application *app) {
-        const int64_t values[] = { app->wanted, app->ready, app->pods, app->updating, f->node_away };
-        uint64_t digest = 1;
-
-        for (size_t i = 0; i < ARRAY_SIZE(values); i++)
-                digest = digest * 65599 + (uint64_t)values[i];
-        for (enum replica_state state = 0; state < REPLICA_STATES; state++)
-                digest = digest * 65599 + (uint64_t)app->missing[state].since_s;
-        return digest;
-}
-
-/* Any change of a short application gives the controllers their seconds again, and withdraws the printed
- * deadline. */
-static void note_changes(const struct judgment *j, struct rule_memory *m,
-                         const uint64_t digests[RULE_DIGESTS]) {
-        bool has_changed = j->has_departure || m->failing_s;
-
-        for (size_t i = 0; i < RULE_DIGESTS; i++) {
-                has_changed |= digests[i] && digests[i] != m->digests[i];
-                m->digests[i] = digests[i];
-        }
-        if (has_changed) {
-                m->changed_s = j->facts->uptime_s;
-                m->deadline_s = m->failing_s = 0;
-        }
-}
-
+/* Each application has its own seconds of doubt, and the verdict names the one that has changed last. */
 static void judge_all(struct judgment *j, struct rule_memory *m) {
         const struct rule_facts *f = j->facts;
-        uint64_t digests[RULE_DIGESTS] = { 0 };
+        struct rule_verdict doubt = { 0 };
+        int64_t doubt_s = 0, deadline_s;
 
         for (size_t i = 0; i < f->applications.n; i++) {
                 const struct rule_application *app = f->applications.v[i];
+                int64_t changed_s;
+                bool is_short;
 
                 if (!is_here(app) && !app->sibling) /* its node is postponed */
                         continue;
+                j->doubt = (struct rule_verdict){ 0 };
                 judge_application(j, app);
                 judge_deletion(j, m, app);
-                if (j->doubt.application == app || (app->ready < app->wanted && is_at_risk(f, app)))
-                        digests[i % RULE_DIGESTS] += digest_of(f, app);
+                is_short = j->doubt.application || (app->ready < app->wanted && is_at_risk(f, app));
+                changed_s = deadline_watch(&m->deadline, f, app, is_short, has_standbys(f, app));
+                if (j->doubt.application && changed_s >= doubt_s) {
+                        doubt = j->doubt;
+                        doubt_s = changed_s;
+                }
         }
-        note_changes(j, m, digests);
-        if (j->doubt.application)
-                propose(j, j->doubt, RULE_SHORT, wall_time(f, m->changed_s) + RULE_DOUBT_S);
-        /* The record may change by itself: it forgets which pods are standbys, or a ticket appears late. A
-         * replica that has not changed is no reason to wait longer, and a ticket only before the deadline. */
-        if (m->deadline_s && j->latest.reason != RULE_OUT && (j->latest.pod || f->uptime_s >= m->deadline_s))
-                j->latest.deadline_s = MIN(j->latest.deadline_s, wall_time(f, m->deadline_s));
+        deadline_s = deadline_of_doubt(&m->deadline, f, doubt_s, j->has_departure);
+        if (doubt.application)
+                propose(j, doubt, RULE_SHORT, deadline_s);
 }
 
-/* Nothing is known, so the last verdict stays, and every absence may concern this node. */
+/* Nothing is known, so every absence may concern this node. */
 static void judge_failure(struct judgment *j, struct rule_memory *m) {
         const struct rule_facts *f = j->facts;
         const struct absence *back = judge_absences(j, NULL, -1);
         const struct rule_verdict v = { 0 };
 
-        m->failing_s = m->failing_s ?: f->uptime_s;
-        propose(j, v, RULE_API_FAILS, wall_time(f, MAX(m->failing_s + RULE_API_S, m->deadline_s)));
+        propose(j, v, RULE_API_FAILS, deadline_of_failure(&m->deadline, f));
         if (back)
                 propose(j, v, RULE_API_FAILS, back->since_s + f->limit_s);
-}
-
-/* A tenant can make pods fail again and again, and a wrong clock can date them in the future. But each
- * departure of another node gives its replicas the whole limit, however many came first. */
-static void apply_limit(struct judgment *j, struct rule_memory *m) {
-        const struct rule_facts *f = j->facts;
-        struct rule_verdict *v = &j->latest;
-
-        if (j->has_departure || f->uptime_s - m->waited_s > RULE_PAUSE_S)
-                m->begun_s = 0;
-        if (v->deadline_s > f->now_s) {
-                m->begun_s = m->begun_s ?: f->uptime_s;
-                m->waited_s = f->uptime_s;
-        }
-        if (m->begun_s && v->deadline_s != RULE_NO_DEADLINE)
-                v->deadline_s = MIN(v->deadline_s, wall_time(f, m->begun_s) + f->limit_s);
-}
-
-/* A reason that had expired before the wait or the last return is not worth a warning. */
-static bool is_old(const struct rule_facts *f, const struct rule_memory *m, const struct rule_verdict *v) {
-        if (m->begun_s)
-                return v->deadline_s < wall_time(f, m->begun_s);
-        return !v->absence || v->deadline_s < v->absence->since_s;
 }
 
 struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *m) {
         struct judgment j = { .facts = f };
         struct rule_verdict *v = &j.latest;
 
-        if (f->uptime_s - m->asked_s > RULE_PAUSE_S) {
-                m->changed_s = f->uptime_s;
-                m->failing_s = m->deadline_s = 0;
-        }
-        m->asked_s = f->uptime_s;
+        deadline_begin(&m->deadline, f);
         if (!f->api_fails)
                 judge_all(&j, m);
         else if (!f->repairs)
                 judge_failure(&j, m);
-        apply_limit(&j, m);
-        v->waits = v->deadline_s > f->now_s;
+        deadline_settle(&m->deadline, f, j.has_departure, v);
         v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails;
-        if (v->waits && v->deadline_s != RULE_NO_DEADLINE)
-                m->deadline_s = f->uptime_s + v->deadline_s - f->now_s;
-        else if (v->waits ||
-                 m->deadline_s > f->uptime_s) /* one that has passed holds for the next call too */
-                m->deadline_s = 0;
-        return is_old(f, m, v) ? (struct rule_verdict){ 0 } : *v;
+        return deadline_is_old(&m->deadline, f, v) ? (struct rule_verdict){ 0 } : *v;
 }
 
 /* ---- the record ---- */

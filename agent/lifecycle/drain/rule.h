@@ -1,11 +1,13 @@
 /* The rule that decides when a node may leave. Pure.
  *
  * A node may leave unless one of its own applications is short of a replica elsewhere that can still be
- * expected back, or has a pod on a node that is out or has waited longer (absence.h). */
+ * expected back, is about to lose one to an update, or has a pod on a node that is out or has waited longer
+ * (absence.h). */
 #ifndef AGENT_DRAIN_RULE_H
 #define AGENT_DRAIN_RULE_H
 
 #include "agent/lifecycle/drain/absence.h"
+#include "agent/lifecycle/drain/deadline.h"
 
 enum {
         RULE_LIMIT_S = 900,   /* the default of --application-timeout */
@@ -38,12 +40,20 @@ struct rule_application {
                          */
         int64_t wanted, ready, pods, unschedulable;
         int64_t here, unready_here; /* its pods on the nodes that leave */
-        int64_t standby_s;          /* since when its oldest unready pod has been running; 0: it has none */
-        struct missing_replica {    /* of each state, the pod on another node that has changed last */
-                int64_t since_s;    /* 0: there is none */
+        int64_t resumes_s;       /* by when an update continues after minReadySeconds; 0: it has no pause */
+        bool over_quota;         /* a ResourceQuota prevents new pods */
+        char refusal[200];       /* why its controller has failed to create a pod; or "" */
+        int64_t standby_s;       /* since when its oldest unready pod has been running; 0: it has none */
+        struct missing_replica { /* of each state, the pod on another node that has changed last */
+                int64_t since_s; /* 0: there is none */
                 char pod[64];
         } missing[REPLICA_STATES];
 };
+
+/* Only `here` counts a surplus pod. */
+static inline bool rule_serves(const struct rule_application *app) {
+        return app->ready > 0 || app->here > 0;
+}
 
 struct rule_facts {
         struct absence self;
@@ -57,13 +67,8 @@ struct rule_facts {
         int64_t now_s, uptime_s; /* the wall clock, and the monotonic one */
 };
 
-enum { RULE_DIGESTS = 64 };
-struct rule_memory {                    /* initially zero. Its own times are of the monotonic clock */
-        int64_t begun_s, waited_s;      /* the first and the last verdict to wait */
-        int64_t asked_s, failing_s;     /* the last verdict; since when the API fails */
-        int64_t deadline_s;             /* as it was printed; 0: none */
-        uint64_t digests[RULE_DIGESTS]; /* of the applications that are short, by their position */
-        int64_t changed_s;              /* the last change of those, or departure of a node with them */
+struct rule_memory { /* initially zero. Its own times are of the monotonic clock */
+        struct deadline_memory deadline;
         struct rule_sighting {
                 int64_t since_s, uptime_s; /* the value in the record, and when it was first seen */
                 bool out;
@@ -84,6 +89,7 @@ struct rule_verdict { /* the pointers are borrowed from the facts, and may be NU
         const char *pod;
         int64_t wanted;     /* the pods that it had, if its controller has no status */
         int64_t deadline_s; /* wall clock; RULE_NO_DEADLINE: until that master is back */
+        int64_t limit_s;    /* likewise; no change of an application moves the deadline beyond it */
 };
 
 /* Removes from the record what no longer counts. Call it first. */

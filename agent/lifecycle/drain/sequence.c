@@ -15,6 +15,7 @@
 #define TIMEOUT_MAX_US (SECOND_US * 24 * 3600)
 
 enum { RENEW_S = 60, RENEW_SOON_S = 5 }; /* the second is for a removal or a ticket: see rule_expire() */
+enum { CLOSE_S = 60 };
 
 int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e) {
         uint64_t us;
@@ -109,13 +110,31 @@ static void describe(const struct rule_verdict *v, const char *failure, char *ou
                 text_append(out, size, " after the work on %s", v->absence->node);
         if (v->pod)
                 text_append(out, size, ", and %s is still recovering", v->pod);
+        else if (v->reason == RULE_SHORT && app->updating)
+                text_append(out, size, ", and its update is about to replace another one");
+        if (v->reason == RULE_SHORT && *app->refusal && app->pods < app->wanted)
+                text_append(out, size, ", and cannot create a pod: %s", app->refusal);
+}
+
+static const char *clock_text(int64_t s, char out[TIME_TEXT_SIZE]) {
+        return time_text((struct timespec){ .tv_sec = s }, out) + strlen("2000-01-01T");
+}
+
+/* Names the limit too, unless it is close, because only the limit holds whatever the pods do. */
+static void describe_deadline(const struct rule_verdict *v, char *out, size_t size) {
+        char deadline[TIME_TEXT_SIZE], limit[TIME_TEXT_SIZE];
+
+        if (v->limit_s - v->deadline_s < CLOSE_S)
+                text_append(out, size, " (until %.8s UTC at most)", clock_text(v->limit_s, limit));
+        else
+                text_append(out, size, " (until %.8s UTC at most, or %.8s if pods change)",
+                            clock_text(v->deadline_s, deadline), clock_text(v->limit_s, limit));
 }
 
 /* A broken API may be the reason for the work, so a failed survey ends in a warning. */
 static struct rule_verdict ask(const struct sequence *s, struct rule_facts *f) {
         struct sequence_memory *m = s->memory;
         struct error failure = { 0 };
-        char deadline[TIME_TEXT_SIZE];
         struct rule_verdict v;
         int r;
 
@@ -128,10 +147,8 @@ static struct rule_verdict ask(const struct sequence *s, struct rule_facts *f) {
                 snprintf(m->warning, sizeof m->warning, "%.63s no longer waits for applications: %s",
                          f->self.node, m->reason);
         m->warned = !v.waits && (v.reason != RULE_NONE || r < 0);
-        time_text((struct timespec){ .tv_sec = v.deadline_s }, deadline);
         if (v.waits && v.deadline_s != RULE_NO_DEADLINE)
-                text_append(m->reason, sizeof m->reason, " (until %.8s UTC at most)",
-                            deadline + strlen("2000-01-01T"));
+                describe_deadline(&v, m->reason, sizeof m->reason);
         return v;
 }
 

@@ -6,6 +6,10 @@
 #include <sys/param.h>
 
 enum { SYSTEM_CRITICAL_PRIORITY = 2000000000 };
+enum { BACK_OFF_MAX_S = 300, BACK_OFF_RESTARTS = 6 }; /* the kubelet doubles it from 10 s */
+#define CONTAINER_FIELDS                                                                                     \
+        "containerStatuses{restartCount lastState{terminated{startedAt finishedAt}} state{running "          \
+        "waiting{message} terminated{startedAt finishedAt}}}"
 
 struct visitor {
         union {
@@ -92,6 +96,26 @@ static time_t last_change(const struct survey_pod *pod) {
         return MAX(changed, pod->grace_ends);
 }
 
+static time_t time_in(const json_t *state, const char *key) {
+        return time_text_seconds(json_text(state, key));
+}
+
+/* The kubelet names its back-off only some seconds after each exit. Until then, a short run after a pause of
+ * that length shows it. A run of ten minutes resets the back-off. */
+static bool crash_loops(const json_t *container) {
+        const json_t *run = json_at(container, "state", "terminated"),
+                     *before = json_at(container, "lastState", "terminated");
+
+        if (strstr(json_text(json_at(container, "state", "waiting"), "message"), "back-off 5m0s"))
+                return true;
+        if (json_int(container, "restartCount") < BACK_OFF_RESTARTS || !time_in(run, "startedAt") ||
+            !time_in(before, "startedAt"))
+                return false;
+        return time_in(run, "startedAt") - time_in(before, "finishedAt") >= BACK_OFF_MAX_S &&
+               time_in(run, "finishedAt") - time_in(run, "startedAt") < 2 * BACK_OFF_MAX_S &&
+               time_in(before, "finishedAt") - time_in(before, "startedAt") < 2 * BACK_OFF_MAX_S;
+}
+
 static void parse_containers(struct survey_pod *pod) {
         const json_t *container;
         size_t i;
@@ -103,8 +127,7 @@ static void parse_containers(struct survey_pod *pod) {
                 const time_t started = time_text_seconds(json_text(running, "startedAt"));
 
                 pod->running &= running != NULL;
-                pod->crash_loops |= !!strstr(json_text(json_at(container, "state", "waiting"), "message"),
-                                             "back-off 5m0s");
+                pod->crash_loops |= crash_loops(container);
                 if (started && (!pod->started || started < pod->started))
                         pod->started = started;
         }
@@ -183,9 +206,7 @@ int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, voi
                 .label = scope.label,
                 .node = scope.node,
                 .cached = scope.cached,
-                .fields = scope.fields
-                                  ?: SURVEY_POD_FIELDS("", "",
-                                                       "containerStatuses{state{running waiting{message}}}"),
+                .fields = scope.fields ?: SURVEY_POD_FIELDS("", "", CONTAINER_FIELDS),
         };
         struct visitor v = { .pod = fn, .userdata = userdata, .limit = scope.limit };
         int r = kube_query_each(k, &q, visit_pod, &v, NULL, e);

@@ -72,7 +72,7 @@ static void await_applications(const struct sequence *s) {
         struct error why;
 
         while (!stop && !sequence_may_leave(s, &why) && s->memory->waits) {
-                w.end_us = s->memory->rule.deadline_s * SECOND_US;
+                w.end_us = s->memory->rule.deadline.printed_s * SECOND_US;
                 progress_update(&progress, &w, "to begin", why.message);
                 wait_pause(PAUSE_MS);
         }

@@ -154,6 +154,118 @@ static void test_a_recovering_replica_does_not_replace_a_taken_one(void **state)
         assert_int_equal(ask_after(&w, RULE_LIMIT_S), RULE_LIMIT_S);
 }
 
+static void test_a_pod_that_cannot_be_scheduled_is_awaited_only_if_it_may_fit(void **state) {
+        static const struct {
+                bool removal, node_away;
+                int64_t unschedulable, waits_s;
+        } rows[] = { { false, false, 1, RULE_LIMIT_S },
+                     { true, true, 1, RULE_LIMIT_S },
+                     { true, false, 0, RULE_LIMIT_S },
+                     { true, false, 1, 0 } };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(world_done)
+                struct world w = begin((struct rule_application){ .wanted = 9,
+                                                                  .pods = 9,
+                                                                  .ready = 8,
+                                                                  .here = 1,
+                                                                  .unschedulable = rows[i].unschedulable });
+
+                add_return(&w, NOW_S)->ready_before = 9;
+                w.facts.record.v[RETURNED_SLOT].removal = rows[i].removal;
+                w.facts.node_away = rows[i].node_away;
+                assert_int_equal(ask_after(&w, 0), rows[i].waits_s);
+        }
+}
+
+static void test_an_application_without_volumes_is_awaited_only_for_its_majority(void **state) {
+        static const struct {
+                bool stateful;
+                int64_t wanted, ready, here, waits_s;
+        } rows[] = { { false, 3, 2, 1, RULE_LIMIT_S },
+                     { false, 4, 3, 1, RULE_LIMIT_S },
+                     { false, 5, 4, 2, RULE_LIMIT_S },
+                     { false, 5, 4, 1, 0 },
+                     { true, 5, 4, 1, RULE_LIMIT_S },
+                     { false, 3, 3, 2, 0 },
+                     { false, 3, 1, 0, 0 } };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(world_done)
+                struct world w = begin((struct rule_application){ .stateful = rows[i].stateful,
+                                                                  .wanted = rows[i].wanted,
+                                                                  .pods = rows[i].wanted,
+                                                                  .ready = rows[i].ready,
+                                                                  .here = rows[i].here,
+                                                                  .unready_here = !rows[i].here });
+
+                w.app->missing[REPLICA_DOWN].since_s = NOW_S;
+                assert_int_equal(ask_after(&w, 0), rows[i].waits_s);
+        }
+}
+
+static void test_only_a_quota_shortens_the_wait_for_an_evicted_replica(void **state) {
+        static const struct {
+                bool over_quota;
+                int64_t ready, waits_s;
+        } rows[] = { { false, 2, RULE_LIMIT_S }, { true, 2, RULE_DOUBT_S }, { true, 1, RULE_LIMIT_S } };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(world_done)
+                struct world w = begin((struct rule_application){ .wanted = 3,
+                                                                  .pods = 2,
+                                                                  .ready = rows[i].ready,
+                                                                  .here = 1,
+                                                                  .over_quota = rows[i].over_quota });
+
+                add_return(&w, NOW_S);
+                assert_int_equal(ask_after(&w, 0), rows[i].waits_s);
+        }
+}
+
+static void test_a_broken_application_gets_its_seconds_once(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin(
+                (struct rule_application){ .stateful = true, .wanted = 3, .pods = 2, .unready_here = 1 });
+
+        (void)state;
+        assert_int_equal(ask_after(&w, 0), RULE_DOUBT_S);
+        w.app->missing[REPLICA_DOWN].since_s = w.facts.now_s + 5;
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S - 5);
+        /* Without a readiness probe, the pod is ready until it crashes again. */
+        w.app->missing[REPLICA_DOWN].since_s = 0;
+        w.app->ready = 1;
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S - 10);
+        w.app->ready = 0;
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S - 15);
+        /* It has recovered, and has a majority to lose. */
+        w.app->ready = 2;
+        assert_int_equal(ask_after(&w, 1), RULE_DOUBT_S);
+}
+
+static void test_a_change_of_one_application_gives_no_time_to_another(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin(
+                (struct rule_application){ .stateful = true, .wanted = 3, .pods = 2, .ready = 2, .here = 1 });
+        struct rule_application *other = survey_table_ensure(&w.facts.applications, "other", sizeof *other);
+
+        (void)state;
+        assert_non_null(other);
+        *other = (struct rule_application){ .id.name = "other",
+                                            .stateful = true,
+                                            .listed = true,
+                                            .wanted = 5,
+                                            .pods = 5,
+                                            .ready = 3,
+                                            .here = 1 };
+        assert_int_equal(ask_after(&w, 0), RULE_DOUBT_S);
+        other->ready = 4;
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S - 5);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_an_operator_gets_its_time_by_the_own_clock),
@@ -162,6 +274,11 @@ int main(void) {
                 cmocka_unit_test(test_a_deleted_pod_of_an_operator_is_awaited),
                 cmocka_unit_test(test_only_a_departure_restarts_the_limit),
                 cmocka_unit_test(test_a_recovering_replica_does_not_replace_a_taken_one),
+                cmocka_unit_test(test_a_pod_that_cannot_be_scheduled_is_awaited_only_if_it_may_fit),
+                cmocka_unit_test(test_an_application_without_volumes_is_awaited_only_for_its_majority),
+                cmocka_unit_test(test_only_a_quota_shortens_the_wait_for_an_evicted_replica),
+                cmocka_unit_test(test_a_broken_application_gets_its_seconds_once),
+                cmocka_unit_test(test_a_change_of_one_application_gives_no_time_to_another),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -106,11 +106,11 @@ static void test_a_pod_that_keeps_failing_reaches_the_limit(void **state) {
         assert_false(call_after_crash(&w, sequence_may_leave));
         assert_contains(w.why.message, "db-1 is still recovering (until ");
         assert_contains(w.script.server.asked, "/namespaces/a/pods?limit=100&labelSelector=statefulset");
-        w.memory.rule.begun_s -= RULE_LIMIT_S / 2;
+        w.memory.rule.deadline.begun_s -= RULE_LIMIT_S / 2;
         assert_false(call_after_crash(&w, sequence_leave));
         assert_string_equal(record, "");
 
-        w.memory.rule.begun_s -= RULE_LIMIT_S / 2;
+        w.memory.rule.deadline.begun_s -= RULE_LIMIT_S / 2;
         assert_true(call_after_crash(&w, sequence_may_leave));
         assert_contains(w.memory.warning, "n1 no longer waits for applications: StatefulSet a/db has 1 of 2");
         assert_true(call_after_crash(&w, sequence_leave));
@@ -132,8 +132,8 @@ static void test_a_failed_list_is_retried_and_then_reported(void **state) {
         struct world w = begin(*state);
 
         assert_false(call(&w, sequence_may_leave, REPLIES(own_pods, SET("2", "1"), HANG_UP)));
-        w.memory.rule.failing_s -= RULE_API_S;
-        w.memory.rule.deadline_s -= RULE_API_S;
+        w.memory.rule.deadline.failing_s -= RULE_API_S;
+        w.memory.rule.deadline.printed_s -= RULE_API_S;
         assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("2", "1"), HANG_UP)));
         assert_contains(w.memory.warning, "n1 no longer waits for applications: ");
         assert_contains(record, "\"name\":\"db\"");

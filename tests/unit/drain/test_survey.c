@@ -40,6 +40,30 @@ static void test_roles_and_applications(void **state) {
         }
 }
 
+static void test_a_crash_loop_is_known_between_an_exit_and_its_back_off(void **state) {
+        static const struct {
+                int restarts;
+                const char *started, *finished;
+                bool loops;
+        } rows[] = { { 30, "05:10", "05:15", true },
+                     { 2, "05:10", "05:15", false },    /* after a reboot */
+                     { 30, "00:20", "00:25", false },   /* a short back-off */
+                     { 30, "05:10", "30:00", false } }; /* it had recovered */
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                OBJECT(o,
+                       "{'status': {'containerStatuses': [{'restartCount': %d, "
+                       "'lastState': {'terminated': {'startedAt': '2020-01-01T00:00:00Z', 'finishedAt': "
+                       "'2020-01-01T00:00:05Z'}}, "
+                       "'state': {'terminated': {'startedAt': '2020-01-01T00:%sZ', 'finishedAt': "
+                       "'2020-01-01T00:%sZ'}}}]}}",
+                       rows[i].restarts, rows[i].started, rows[i].finished);
+
+                assert_int_equal(survey_pod_parse(o).crash_loops, rows[i].loops);
+        }
+}
+
 static void test_label_selectors(void **state) {
         static const struct {
                 const char *selector;
@@ -254,6 +278,7 @@ static void test_table_is_bounded(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_roles_and_applications),
+                cmocka_unit_test(test_a_crash_loop_is_known_between_an_exit_and_its_back_off),
                 cmocka_unit_test(test_label_selectors),
                 cmocka_unit_test(test_local_claims),
                 cmocka_unit_test(test_an_ephemeral_volume_has_a_claim),

@@ -9,6 +9,9 @@
 #include <sys/socket.h>
 
 enum { HTTP_CONTENT_TOO_LARGE = 413 }; /* libmicrohttpd renamed its constant in 0.9.74 */
+#define TOO_LARGE "request body is too large: the limit is 4 KiB. Send a smaller one"
+static_assert(CONTROL_BODY_MAX == 4096);
+
 enum {
         MAX_CONNECTIONS = 32,
         CONNECTION_MEMORY = 16 * 1024,
@@ -18,6 +21,9 @@ enum {
         CPU_DIVISOR = 20,       /* a TCP server gets one part in this many of a CPU */
         BURST_US = 2000000,     /* it can save up its share for this long */
         PAUSE_MIN_US = 20000,
+        /* A close with unread input is a TCP reset, which can discard the response. So a body that is a
+         * little too large is still read to its end. */
+        DISCARD_MAX = 64 * 1024,
 };
 
 struct control {
@@ -41,8 +47,8 @@ struct control_ticket {
         const struct control_route *route;
         const char *allow; /* the methods of the path; NULL: unknown path */
         char body[CONTROL_BODY_MAX + 1];
-        size_t size;
-        bool too_long, waiting;
+        size_t size; /* above CONTROL_BODY_MAX, the body is discarded */
+        bool waiting;
         struct control_page answer; /* status 0: none yet */
 };
 
@@ -153,8 +159,8 @@ static unsigned refusal(struct control_ticket *t, const char *method, const char
                 return *text = "method not allowed for this path", MHD_HTTP_METHOD_NOT_ALLOWED;
         if (t->route->needs_root && !peer_is_root(t->conn))
                 return *text = "permission denied: only root may make changes", MHD_HTTP_FORBIDDEN;
-        if (t->too_long)
-                return *text = "request body is too large", HTTP_CONTENT_TOO_LARGE;
+        if (t->size > CONTROL_BODY_MAX)
+                return *text = TOO_LARGE, HTTP_CONTENT_TOO_LARGE;
         return 0;
 }
 
@@ -184,13 +190,30 @@ static struct control_ticket *new_ticket(struct control *c, struct MHD_Connectio
         return t;
 }
 
-static void take_body(struct control_ticket *t, const char *data, size_t size) {
-        if (size > CONTROL_BODY_MAX - t->size) {
-                t->too_long = true;
-                return;
-        }
-        memcpy(t->body + t->size, data, size);
+static enum MHD_Result take_headers(struct control_ticket *t, const char *method, const char *url) {
+        const char *length =
+                MHD_lookup_connection_value(t->conn, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+
+        if (!length || strtoull(length, NULL, 10) <= DISCARD_MAX)
+                return MHD_YES;
+        t->size = DISCARD_MAX;
+        return answer(t, method, url);
+}
+
+/* Only a chunked body gets beyond DISCARD_MAX. libmicrohttpd cannot respond in the middle of a body. */
+static enum MHD_Result take_body(struct control_ticket *t, const char *data, size_t size) {
+        static const char response[] = "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\n"
+                                       "Content-Type: application/json\r\n\r\n{\"error\": \"" TOO_LARGE "\"}";
+        const union MHD_ConnectionInfo *info;
+
+        if (t->size + size <= CONTROL_BODY_MAX)
+                memcpy(t->body + t->size, data, size);
         t->size += size;
+        if (t->size <= DISCARD_MAX)
+                return MHD_YES;
+        if ((info = MHD_get_connection_info(t->conn, MHD_CONNECTION_INFO_CONNECTION_FD)))
+                (void)send(info->connect_fd, response, strlen(response), MSG_DONTWAIT | MSG_NOSIGNAL);
+        return MHD_NO;
 }
 
 /* Handles a request. It is called for the headers, for each part of the body, at the end of the body, and
@@ -203,12 +226,13 @@ static enum MHD_Result on_request(void *userdata, struct MHD_Connection *conn, c
         (void)version;
         if (!t) {
                 *request = new_ticket(userdata, conn);
-                return *request ? MHD_YES : MHD_NO;
+                return *request ? take_headers(*request, method, url) : MHD_NO;
         }
-        if (*upload_size > 0) { /* always read the whole body, because an early response would be lost */
-                take_body(t, upload, *upload_size);
+        if (*upload_size > 0) {
+                const size_t size = *upload_size;
+
                 *upload_size = 0;
-                return MHD_YES;
+                return take_body(t, upload, size);
         }
         if (t->answer.status) {
                 struct control_page page = t->answer;

@@ -189,6 +189,25 @@ static void test_bodies(void **state) {
         teardown(&w);
 }
 
+/* Neither body ever ends, so the server must respond before it has read it. */
+static void test_a_huge_body_is_not_read(void **state) {
+        static char request[80 * 1024];
+        struct world w;
+
+        if (geteuid() != 0)
+                skip();
+        setup(&w, *state);
+        expect(&w, 0, REQUEST("POST /change", BODY("1000000000", "")), "HTTP/1.1 413 ", "the limit is 4 KiB");
+        expect(&w, 0, REQUEST("GET /page", BODY("1000000000", "")), "HTTP/1.1 413 ", "the limit is 4 KiB");
+        expect(&w, 0, REQUEST("POST /other", BODY("1000000000", "")), "HTTP/1.1 404 ", "path not found");
+        memset(request, 'x', sizeof request - 1);
+        *stpcpy(request, REQUEST("POST /change", "Transfer-Encoding: chunked\r\n\r\n40000000\r\n")) = 'x';
+        expect(&w, 0, request, "HTTP/1.1 413 ", "the limit is 4 KiB");
+        assert_int_equal(w.calls, 0);
+        expect(&w, 0, REQUEST("GET /page", END), "HTTP/1.1 200 ", "page");
+        teardown(&w);
+}
+
 static void test_an_answer_that_comes_later(void **state) {
         struct world w;
 
@@ -332,6 +351,7 @@ int main(void) {
                 tmp_test(test_routes),
                 tmp_test(test_only_root_changes),
                 tmp_test(test_bodies),
+                tmp_test(test_a_huge_body_is_not_read),
                 tmp_test(test_an_answer_that_comes_later),
                 tmp_test(test_the_end_answers_who_waits),
                 tmp_test(test_freeing_calls_no_handler),

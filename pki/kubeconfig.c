@@ -2,6 +2,7 @@
 #include "agent/base/util/file.h"
 #include "pki/base64.h"
 #include "pki/key.h"
+#include "pki/yaml_cost.h"
 #include <errno.h>
 #include <yaml.h>
 
@@ -276,13 +277,17 @@ static int read_context(yaml_document_t *doc, int index, struct pki_kubeconfig *
 }
 
 static int load(const char *text, size_t size, yaml_document_t *ret, char why[200]) {
-        yaml_parser_t parser;
+        yaml_parser_t parser = { 0 };
         CLEANUP(yaml_parser_deletep) yaml_parser_t *p = &parser;
+        struct yaml_excess excess;
+        const int r = yaml_cost_add(text, size, &yaml_limits_small, &(struct yaml_cost){ 0 }, &excess);
 
-        if (!yaml_parser_initialize(p)) {
-                p = NULL;
-                return -ENOMEM;
+        if (r == -E2BIG) {
+                snprintf(why, 200, "line %u: %s", excess.line, excess.why);
+                return -EINVAL;
         }
+        if (r < 0 || !yaml_parser_initialize(p))
+                return -ENOMEM;
         yaml_parser_set_input_string(p, (const unsigned char *)text, size);
         if (yaml_parser_load(p, ret))
                 return 0;

@@ -1,5 +1,6 @@
 #include "templates/args.h"
 #include "templates/vars.h"
+#include <stdlib.h>
 #include <string.h>
 
 /* etcd 3.6 has two spellings of these default arguments, and exits if it gets both. */
@@ -57,15 +58,14 @@ static const char *text_of(yaml_document_t *doc, const struct tmpl_item *item) {
         return node && node->type == YAML_SCALAR_NODE ? (const char *)node->data.scalar.value : "";
 }
 
-/* Uses insertion sort, because the list is short and the sort must be stable. */
-void tmpl_args_sort(struct tmpl_items *items, yaml_document_t *doc) {
-        for (size_t i = 1; i < items->n; i++) {
-                struct tmpl_item item = items->v[i];
-                size_t k = i;
+/* A node's number is its order of creation, which makes the sort stable. */
+static int by_argument(const void *a, const void *b, void *doc) {
+        const struct tmpl_item *x = a, *y = b;
 
-                for (; k > 0 && tmpl_arg_compare(text_of(doc, &item), text_of(doc, &items->v[k - 1])) < 0;
-                     k--)
-                        items->v[k] = items->v[k - 1];
-                items->v[k] = item;
-        }
+        return tmpl_arg_compare(text_of(doc, x), text_of(doc, y)) ?: x->node - y->node;
+}
+
+void tmpl_args_sort(struct tmpl_items *items, yaml_document_t *doc) {
+        if (items->n > 1)
+                qsort_r(items->v, items->n, sizeof *items->v, by_argument, doc);
 }

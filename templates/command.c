@@ -67,6 +67,11 @@ static const struct tmpl_pair *find(const struct tmpl_command *c, const char *pa
         return NULL;
 }
 
+/* Looks at the name first, because each rule is called for each argument. */
+static bool is_last(const struct tmpl_command *c, const struct tmpl_pair *arg, const char *pattern) {
+        return matches(pattern, arg->name) && arg == find(c, pattern);
+}
+
 static bool is_component(const struct tmpl_command *c, const char *name) {
         return !strcmp(c->component, name);
 }
@@ -105,7 +110,7 @@ static bool has_bad_gate(const struct tmpl_command *c, const struct tmpl_pair *a
 
 static bool is_excluded(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out, size_t size) {
         for (const struct exclusion *x = exclusions; x < exclusions + ARRAY_SIZE(exclusions); x++) {
-                if (!is_component(c, x->component) || arg != find(c, x->other) || !find(c, x->flag))
+                if (!is_component(c, x->component) || !is_last(c, arg, x->other) || !find(c, x->flag))
                         continue;
                 snprintf(out, size, "--%s and --%.60s are mutually exclusive. %s", x->flag, arg->name,
                          x->remedy);
@@ -117,7 +122,7 @@ static bool is_excluded(const struct tmpl_command *c, const struct tmpl_pair *ar
 static bool missing_companion(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out,
                               size_t size) {
         for (const struct requirement *q = requirements; q < requirements + ARRAY_SIZE(requirements); q++) {
-                if (c->partial || !is_component(c, q->component) || arg != find(c, q->flag) ||
+                if (c->partial || !is_component(c, q->component) || !is_last(c, arg, q->flag) ||
                     find(c, q->needs) || (q->item && !words_have(value_of(arg), q->item)))
                         continue;
                 snprintf(out, size, "--%s%s%s requires --%s. Add that flag", q->flag, q->item ? "=" : "",
@@ -129,10 +134,11 @@ static bool missing_companion(const struct tmpl_command *c, const struct tmpl_pa
 
 static bool disables_enabled_plugin(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out,
                                     size_t size) {
-        const char *enabled = value_of(find(c, "enable-admission-plugins"));
+        const char *enabled;
 
         if (strcmp(arg->name, "disable-admission-plugins") != 0)
                 return false;
+        enabled = value_of(find(c, "enable-admission-plugins"));
         for (const char *s = value_of(arg); s; s = words_next(s)) {
                 size_t n = strcspn(s, ",");
 
@@ -167,8 +173,10 @@ static bool is_set_twice(const struct tmpl_command *c, const struct tmpl_pair *a
 static bool has_short_election(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out,
                                size_t size) {
         enum { HEARTBEAT_MS = 100, ELECTION_MS = 1000, RATIO = 5 }; /* etcd's defaults and limit */
-        const struct tmpl_pair *heartbeat = find(c, "heartbeat-interval"),
-                               *election = find(c, "election-timeout");
+        const bool is_timing =
+                matches("heartbeat-interval", arg->name) || matches("election-timeout", arg->name);
+        const struct tmpl_pair *heartbeat = is_timing ? find(c, "heartbeat-interval") : NULL,
+                               *election = is_timing ? find(c, "election-timeout") : NULL;
         unsigned long heartbeat_ms = heartbeat ? strtoul(value_of(heartbeat), NULL, 0) : HEARTBEAT_MS;
         unsigned long election_ms = election ? strtoul(value_of(election), NULL, 0) : ELECTION_MS;
 

@@ -1,3 +1,4 @@
+#include "pki/yaml_cost.h"
 #include "templates/check.h"
 #include "templates/difference.h"
 #include "templates/path.h"
@@ -209,11 +210,16 @@ static int load_from(yaml_parser_t *parser, const char *which, yaml_document_t *
 
 static int load(const char *text, size_t size, const char *which, yaml_document_t *doc,
                 struct tmpl_error *e) {
+        struct yaml_excess excess;
         yaml_parser_t parser;
         int r;
 
         if (size > MAX_SIZE)
                 return tmpl_error_set(e, -EFBIG, "%s text: the input is too large (%zu bytes)", which, size);
+        if ((r = yaml_cost_add(text, size, &yaml_limits_small, &(struct yaml_cost){ 0 }, &excess)) < 0)
+                return r == -E2BIG
+                               ? tmpl_error_set(e, r, "%s text: line %u: %s", which, excess.line, excess.why)
+                               : r;
         if (!yaml_parser_initialize(&parser))
                 return -ENOMEM;
         yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);

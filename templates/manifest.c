@@ -1,4 +1,5 @@
 #include "templates/manifest.h"
+#include "pki/yaml_cost.h"
 #include "templates/check.h"
 #include "templates/scalar.h"
 #include "templates/yaml_read.h"
@@ -49,8 +50,13 @@ static int check(struct reader *r, const yaml_node_t *n, bool key, unsigned dept
 
         if (key && !scalar)
                 return refuse(r, -EINVAL, line, "a key must be a scalar");
-        if (!key && (++r->nodes > TMPL_MAX_NODES || depth > MAX_DEPTH))
-                return refuse(r, -E2BIG, line, "the document is too large or nested too deeply");
+        if (!key && depth > MAX_DEPTH)
+                return refuse(r, -E2BIG, line, "the aliases are nested too deeply. Write out the value");
+        if (!key && ++r->nodes > TMPL_MAX_NODES)
+                return tmpl_error_set(
+                        r->e, -E2BIG,
+                        "%s:%zu: the input is too large: the limit is %d values. Remove what is not needed",
+                        r->name, line, TMPL_MAX_NODES);
         if (scalar && memchr(n->data.scalar.value, '\0', n->data.scalar.length))
                 return refuse(r, -EINVAL, line, "NUL bytes are not allowed");
         if (scalar && !key && strcmp((const char *)n->tag, YAML_DEFAULT_SCALAR_TAG) != 0)
@@ -141,12 +147,18 @@ static int read_document(struct reader *r, yaml_parser_t *parser, struct ydocs *
 int tmpl_docs_parse(const char *text, size_t size, const char *name, struct ydocs *ret,
                     struct tmpl_error *e) {
         struct reader r = { .source = { next, check_key }, .name = name, .e = e };
+        struct yaml_excess excess;
         yaml_parser_t parser;
         int k;
 
         *ret = (struct ydocs){ 0 };
         if (size > MAX_SIZE)
-                return tmpl_error_set(e, -E2BIG, "%s: the input is too large (%zu bytes)", name, size);
+                return tmpl_error_set(e, -E2BIG,
+                                      "%s: the input is too large (%zu bytes): the limit is 1 MiB. Remove "
+                                      "what is not needed",
+                                      name, size);
+        if ((k = yaml_cost_add(text, size, &yaml_limits_small, &(struct yaml_cost){ 0 }, &excess)) < 0)
+                return k == -E2BIG ? refuse(&r, k, excess.line, excess.why) : k;
         if (!yaml_parser_initialize(&parser))
                 return -ENOMEM;
         yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);

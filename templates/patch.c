@@ -1,4 +1,5 @@
 #include "templates/patch.h"
+#include "pki/yaml_cost.h"
 #include "templates/check.h"
 #include "templates/patch_priv.h"
 #include "templates/types.h"
@@ -77,6 +78,26 @@ int tmpl_patch_fail(struct tmpl_patching *p, const struct ynode *at, const char 
         va_end(ap);
         return tmpl_error_set(p->e, -EINVAL, "%s:%u: %s: %s", p->file, at->line, tmpl_path_text(&p->path),
                               reason);
+}
+
+static size_t bytes_of(const struct ynode *tree) {
+        size_t bytes = tree->value ? strlen(tree->value) : 0;
+
+        for (size_t i = 0; i < tree->n; i++)
+                bytes += bytes_of(tree->items[i]) + (tree->keys ? bytes_of(tree->keys[i]) : 0);
+        return bytes;
+}
+
+int tmpl_patch_check_growth(struct tmpl_patching *p, const struct ynode *at, const struct ynode *target,
+                            const struct ynode *added) {
+        const size_t values = ynode_count(target) + (added ? ynode_count(added) : 0);
+        const size_t bytes = bytes_of(target) + (added ? bytes_of(added) : 0);
+
+        if (values <= TMPL_MAX_NODES && bytes <= yaml_limits_small.total.bytes)
+                return 0;
+        return tmpl_patch_fail(
+                p, at, "the result is too large: the limit is %d values and 1 MiB. Remove what is not needed",
+                TMPL_MAX_NODES);
 }
 
 /* Removes the nulls from maps, where they mean deletion and are not values. Lists keep their nulls. */
@@ -172,6 +193,8 @@ static int apply_file(const struct tmpl_patch *patch, const struct target *targe
                 if (r == 0)
                         r = check_result(&p, *tree, documents.items[i], &kept);
         }
+        if (r == 0 && documents.n > 0)
+                r = tmpl_patch_check_growth(&p, documents.items[0], *tree, NULL);
         return r < 0 ? r : check_types(patch->file, *tree, e);
 }
 

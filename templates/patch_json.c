@@ -173,13 +173,6 @@ static int op_test(struct op *op, const char *path, const char *from, const stru
         return r;
 }
 
-/* Limits the size of the result, which repeated copy operations could grow without bound. */
-static int check_growth(struct op *op, const struct ynode *copy) {
-        if (ynode_count(*op->target) + ynode_count(copy) <= TMPL_MAX_NODES)
-                return 0;
-        return tmpl_patch_fail(op->p, op->node, "the result is too large");
-}
-
 static int op_copy(struct op *op, const char *path, const char *from, const struct ynode *value) {
         CLEANUP(place_done) struct place source;
         CLEANUP(ynode_freep) struct ynode *copy = NULL;
@@ -188,7 +181,7 @@ static int op_copy(struct op *op, const char *path, const char *from, const stru
         (void)value;
         if (r < 0)
                 return r;
-        if ((r = check_growth(op, source.item)) < 0)
+        if ((r = tmpl_patch_check_growth(op->p, op->node, *op->target, source.item)) < 0)
                 return r;
         if (!(copy = ynode_copy(source.item)))
                 return -ENOMEM;

@@ -1,5 +1,6 @@
 #include "templates/yaml_read.h"
 #include <errno.h>
+#include <search.h>
 
 static int read_next(struct yaml_source *s, unsigned depth, struct ynode **ret);
 
@@ -24,14 +25,31 @@ static int read_list(struct yaml_source *s, unsigned depth, struct ynode *list) 
         }
 }
 
-static const struct ynode *find_key(const struct ynode *map, const struct ynode *key) {
-        for (size_t i = 0; key->kind == YNODE_SCALAR && i < map->n; i++)
-                if (!strcmp(map->keys[i]->value, key->value))
-                        return map->keys[i];
-        return NULL;
+/* ---- maps. Their keys are borrowed by a tsearch() tree, which finds a duplicate in logarithmic time ---- */
+
+static int by_text(const void *a, const void *b) {
+        return strcmp(((const struct ynode *)a)->value, ((const struct ynode *)b)->value);
+}
+
+static void keep(void *key) {
+        (void)key;
+}
+
+static void index_done(void **index) {
+        tdestroy(*index, keep);
+}
+
+static int check_key(struct yaml_source *s, void **index, const struct ynode *key) {
+        const struct ynode *const *first = key->kind == YNODE_SCALAR ? tsearch(key, index, by_text) : &key;
+
+        if (!first)
+                return -ENOMEM;
+        return s->check_key(s, key, *first == key ? NULL : *first);
 }
 
 static int read_map(struct yaml_source *s, unsigned depth, struct ynode *map) {
+        CLEANUP(index_done) void *index = NULL;
+
         for (;;) {
                 CLEANUP(ynode_freep) struct ynode *key = NULL;
                 struct ynode *item = NULL;
@@ -39,12 +57,13 @@ static int read_map(struct yaml_source *s, unsigned depth, struct ynode *map) {
 
                 if (r < 0 || !key)
                         return r;
-                if ((r = s->check_key(s, key, find_key(map, key))) < 0 ||
-                    (r = read_next(s, depth + 1, &item)) < 0 ||
+                if ((r = check_key(s, &index, key)) < 0 || (r = read_next(s, depth + 1, &item)) < 0 ||
                     (r = ynode_append(map, TAKE_PTR(key), item)) < 0)
                         return r;
         }
 }
+
+/* ---- nodes ---- */
 
 static int read_node(struct yaml_source *s, const yaml_event_t *ev, unsigned depth, struct ynode **ret) {
         CLEANUP(ynode_freep)

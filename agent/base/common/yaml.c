@@ -1,7 +1,11 @@
 #include "agent/base/common/yaml.h"
 #include "agent/base/common/lookalike.h"
+#include "templates/manifest.h"
 #include "templates/yaml_read.h"
 #include <errno.h>
+
+static_assert(YAML_MAX_DEPTH == 32 && YAML_MAX_NODES == 65536 && YAML_MAX_SIZE == 1 << 20,
+              "see the messages");
 
 struct reader {
         struct yaml_source source;
@@ -109,11 +113,15 @@ static int next(struct yaml_source *source, unsigned depth, yaml_event_t *ev) {
         if (k < 0 || ev->type == YAML_SEQUENCE_END_EVENT || ev->type == YAML_MAPPING_END_EVENT)
                 return k;
         if (depth > YAML_MAX_DEPTH)
-                return fail_at(r, ev->start_mark, "the configuration is nested too deeply");
+                return fail_at(r, ev->start_mark,
+                               "the configuration is nested too deeply: the limit is 32 levels. Check the "
+                               "brackets and the indentation");
         if ((k = check_anchor_and_tag(r, ev)) < 0)
                 return k;
         if (++r->nodes > YAML_MAX_NODES)
-                return fail_at(r, ev->start_mark, "the configuration has too many values");
+                return fail_at(r, ev->start_mark,
+                               "the configuration has too many values: the limit is 65536 keys and values. "
+                               "Remove what is not needed");
         if (ev->type == YAML_SCALAR_EVENT && memchr(ev->data.scalar.value, '\0', ev->data.scalar.length))
                 return fail_at(r, ev->start_mark, "a value must not contain a NUL character");
         return 0;
@@ -152,7 +160,10 @@ int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *r
 
         *ret = (struct ydocs){ 0 };
         if (size > YAML_MAX_SIZE)
-                return error_at(e, name, 0, 0, "the configuration is too large (%zu bytes)", size);
+                return error_at(e, name, 0, 0,
+                                "the configuration is too large (%zu bytes): the limit is 1 MiB. Remove what "
+                                "is not needed",
+                                size);
         if (yaml_parser_initialize(&r.parser)) {
                 yaml_parser_set_encoding(&r.parser, YAML_UTF8_ENCODING);
                 yaml_parser_set_input_string(&r.parser, (const unsigned char *)text, size);
@@ -162,4 +173,29 @@ int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *r
         if (k < 0)
                 ydocs_done(ret);
         return k == -ENOMEM ? error_memory(e) : k;
+}
+
+/* Returns the first value beyond the number in *left, or NULL. */
+static const struct ynode *find_excess(const struct ynode *n, size_t *left) {
+        const struct ynode *excess = NULL;
+
+        if (*left == 0)
+                return n;
+        --*left;
+        for (size_t i = 0; !excess && i < n->n; i++)
+                excess = find_excess(n->items[i], left);
+        return excess;
+}
+
+int ydocs_check_size(const struct ydocs *docs, const char *name, struct error *e) {
+        for (size_t i = 0; i < docs->n; i++) {
+                const struct ynode *excess = find_excess(docs->items[i], &(size_t){ TMPL_MAX_NODES });
+
+                if (excess)
+                        return error_at(e, name, excess->line, excess->column,
+                                        "the document has %zu values, but the limit is %d. Shorten its "
+                                        "longest lists and maps",
+                                        ynode_count(docs->items[i]), TMPL_MAX_NODES);
+        }
+        return 0;
 }

@@ -31,12 +31,16 @@ static PRINTF_LIKE(2, 3) void reject(struct kubelet_file *f, const char *fmt, ..
 static void check_syntax(const char *text, struct kubelet_file *f) {
         yaml_parser_t parser;
         yaml_event_t event;
+        unsigned depth = 0; /* libyaml needs quadratic time for deep nesting */
 
         if (!yaml_parser_initialize(&parser))
                 return;
         yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
         for (bool ended = false; !ended && yaml_parser_parse(&parser, &event);) {
-                ended = event.type == YAML_DOCUMENT_END_EVENT || event.type == YAML_STREAM_END_EVENT;
+                depth += event.type == YAML_SEQUENCE_START_EVENT || event.type == YAML_MAPPING_START_EVENT;
+                depth -= event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT;
+                ended = event.type == YAML_DOCUMENT_END_EVENT || event.type == YAML_STREAM_END_EVENT ||
+                        depth > 5 * YAML_COST_DEPTH_MAX;
                 yaml_event_delete(&event);
         }
         if (parser.error == YAML_READER_ERROR)

@@ -5,10 +5,15 @@
 #include <errno.h>
 #include <yaml.h>
 
-/* Aliases can expand a small text into a huge tree. The weight of a tree is about its size in memory. The
- * limit grows with the text, so that ordinary manifests never reach it. */
-enum { NODE_WEIGHT = 64, WEIGHT_BASE = 128 << 20, WEIGHT_PER_BYTE = 4 };
-enum { DEPTH_MAX = 200, WARNINGS_MAX = 100 };
+enum { DEPTH_MAX = YAML_COST_DEPTH_MAX, WARNINGS_MAX = 100 };
+
+/* A value takes up to 150 bytes in memory. 64 MiB of CustomResourceDefinitions have about two million, and
+ * etcd cannot store an object with that many entries in one place. */
+static const struct yaml_limits limits = {
+        .total = { .values = 4'000'000, .bytes = DOCUMENTS_BYTES, .anchors = 100'000 },
+        .entries = 250'000,
+        .depth = DEPTH_MAX,
+};
 
 #define TOO_DEEP "the document is nested too deeply"
 #define BLANKS   " \t\r\n"
@@ -30,7 +35,7 @@ struct reader {
         yaml_parser_t parser;
         yaml_event_t event; /* the current one */
         const char *file;
-        json_t *anchors; /* {NAME: [VALUE, WEIGHT]} */
+        json_t *anchors; /* {NAME: VALUE} */
         char *text;      /* a copy that ends with a line break and a NUL */
         size_t size;
         json_error_t json; /* if its line is set: why a text that looks like JSON is not */
@@ -80,12 +85,9 @@ static int advance(struct reader *r) {
                         "invalid YAML: %s. Check the indentation and the quotes", p->problem);
 }
 
-static int weigh(struct reader *r, size_t weight) {
-        r->input->weight += weight;
-        if (r->input->weight > WEIGHT_BASE + WEIGHT_PER_BYTE * r->input->bytes)
-                return refuse(r, "the manifests have too many values, or their aliases expand to too many. "
-                                 "Use fewer nested aliases");
-        return 0;
+static int refuse_cost(const struct reader *r, int error, const struct yaml_excess *x) {
+        return error == -E2BIG ? error_at(r->e, r->file, x->line, x->column, "%s", x->why)
+                               : error_memory(r->e);
 }
 
 static int deliver(struct reader *r, json_t *document, unsigned line) {
@@ -109,28 +111,28 @@ static int read_scalar(struct reader *r, json_t **ret) {
         if (strlen(text) != r->event.data.scalar.length)
                 return refuse(r, "NUL characters are not supported. Use base64, as in binaryData");
         *ret = plain ? value_of_plain(text) : json_string(text);
-        return *ret ? weigh(r, strlen(text)) : error_memory(r->e);
+        return *ret ? 0 : error_memory(r->e);
 }
 
-static int read_node(struct reader *r, unsigned depth, json_t **ret);
+static int read_node(struct reader *r, json_t **ret);
 
 /* A key may have any tag, such as the !!merge that yq writes. */
-static int read_value(struct reader *r, unsigned depth, json_t **ret) {
+static int read_value(struct reader *r, json_t **ret) {
         const char *tag = r->event.type == YAML_SCALAR_EVENT ? (const char *)r->event.data.scalar.tag : NULL;
 
         if (tag && strcmp(tag, YAML_STR_TAG) != 0)
                 return refuse(r, "YAML tags other than !!str are not supported. Use a plain value");
-        return read_node(r, depth, ret);
+        return read_node(r, ret);
 }
 
-static int read_list(struct reader *r, unsigned depth, json_t *list) {
+static int read_list(struct reader *r, json_t *list) {
         for (;;) {
                 CLEANUP(jread_decref) json_t *item = NULL;
                 int k = advance(r);
 
                 if (k < 0 || r->event.type == YAML_SEQUENCE_END_EVENT)
                         return k;
-                if ((k = read_value(r, depth + 1, &item)) < 0)
+                if ((k = read_value(r, &item)) < 0)
                         return k;
                 if (json_array_append(list, item) < 0)
                         return error_memory(r->e);
@@ -157,13 +159,13 @@ static int merge(struct reader *r, json_t *map, json_t *from) {
         return json_object_update(map, all) < 0 ? error_memory(r->e) : 0;
 }
 
-static int read_key(struct reader *r, unsigned depth, char **ret) {
+static int read_key(struct reader *r, char **ret) {
         const char *written =
                 r->event.type == YAML_SCALAR_EVENT ? (const char *)r->event.data.scalar.value : NULL;
         CLEANUP(jread_decref) json_t *value = NULL;
         char buffer[VALUE_KEY];
         const char *key;
-        int k = written || r->event.type == YAML_ALIAS_EVENT ? read_node(r, depth, &value) : 0;
+        int k = written || r->event.type == YAML_ALIAS_EVENT ? read_node(r, &value) : 0;
 
         if (k < 0)
                 return k;
@@ -176,7 +178,6 @@ static int read_key(struct reader *r, unsigned depth, char **ret) {
                         r->input, r->file, line_of(r),
                         "the key %.100s becomes \"%s\", as with kubectl. Quote it to keep its spelling",
                         written, key);
-        r->input->weight -= NODE_WEIGHT; /* a key is not a node of the tree */
         *ret = strdup(key);
         return *ret ? 0 : error_memory(r->e);
 }
@@ -186,40 +187,36 @@ static bool is_merge_key(const yaml_event_t *event) {
                !strcmp((const char *)event->data.scalar.value, "<<");
 }
 
-static int read_entry(struct reader *r, unsigned depth, json_t *map) {
+static int read_entry(struct reader *r, json_t *map) {
         CLEANUP(jread_decref) json_t *value = NULL;
         const bool merges = is_merge_key(&r->event);
         CLEANUP(freep) char *key = NULL;
         int k;
 
-        if ((k = read_key(r, depth, &key)) < 0 || (k = advance(r)) < 0 ||
-            (k = read_value(r, depth, &value)) < 0)
+        if ((k = read_key(r, &key)) < 0 || (k = advance(r)) < 0 || (k = read_value(r, &value)) < 0)
                 return k;
         if (merges)
                 return merge(r, map, value);
         return json_object_set(map, key, value) < 0 ? error_memory(r->e) : 0;
 }
 
-static int read_map(struct reader *r, unsigned depth, json_t *map) {
+static int read_map(struct reader *r, json_t *map) {
         for (;;) {
                 int k = advance(r);
 
                 if (k < 0 || r->event.type == YAML_MAPPING_END_EVENT)
                         return k;
-                if ((k = read_entry(r, depth + 1, map)) < 0)
+                if ((k = read_entry(r, map)) < 0)
                         return k;
         }
 }
 
 static int read_alias(struct reader *r, json_t **ret) {
-        const json_t *entry = json_object_get(r->anchors, (const char *)r->event.data.alias.anchor);
-        int k;
+        const json_t *value = json_object_get(r->anchors, (const char *)r->event.data.alias.anchor);
 
-        if (!entry)
+        if (!value)
                 return refuse(r, "this alias has no anchor before it. If the value begins with *, quote it");
-        if ((k = weigh(r, (size_t)json_integer_value(json_array_get(entry, 1)))) < 0)
-                return k;
-        *ret = json_deep_copy(json_array_get(entry, 0));
+        *ret = json_deep_copy(value);
         return *ret ? 0 : error_memory(r->e);
 }
 
@@ -230,45 +227,42 @@ static const char *anchor_of(const yaml_event_t *event) {
                                                                       : event->data.sequence_start.anchor);
 }
 
-static int read_content(struct reader *r, unsigned depth, json_t **ret) {
+static int read_content(struct reader *r, json_t **ret) {
         if (r->event.type == YAML_SCALAR_EVENT)
                 return read_scalar(r, ret);
         if (r->event.type == YAML_MAPPING_START_EVENT) {
                 *ret = json_object();
-                return read_map(r, depth, *ret);
+                return read_map(r, *ret);
         }
         *ret = json_array();
-        return read_list(r, depth, *ret);
+        return read_list(r, *ret);
 }
 
-/* Reads the node that begins with the current event. The caller frees *ret in every case. */
-static int read_node(struct reader *r, unsigned depth, json_t **ret) {
+/* Reads the node that begins with the current event. yaml_cost_add() has limited the depth of this
+ * recursion. The caller frees *ret in every case. */
+static int read_node(struct reader *r, json_t **ret) {
         CLEANUP(freep) char *anchor = NULL;
-        const size_t before = r->input->weight;
-        json_t *entry;
         int k;
 
-        if (depth > DEPTH_MAX)
-                return refuse(r, TOO_DEEP);
-        if ((k = weigh(r, NODE_WEIGHT)) < 0)
-                return k;
         if (r->event.type == YAML_ALIAS_EVENT)
                 return read_alias(r, ret);
         if (!anchor_of(&r->event))
-                return read_content(r, depth, ret);
+                return read_content(r, ret);
 
         /* Reading a map or a list frees the event that has the anchor's name. */
         if (!(anchor = strdup(anchor_of(&r->event))))
                 return error_memory(r->e);
-        if ((k = read_content(r, depth, ret)) < 0)
+        if ((k = read_content(r, ret)) < 0)
                 return k;
-        entry = json_pack("[O, I]", *ret, (json_int_t)(r->input->weight - before));
-        return json_object_set_new(r->anchors, anchor, entry) < 0 ? error_memory(r->e) : 0;
+        return json_object_set(r->anchors, anchor, *ret) < 0 ? error_memory(r->e) : 0;
 }
 
 static int read_yaml(struct reader *r) {
-        int k;
+        struct yaml_excess excess;
+        int k = yaml_cost_add(r->text, r->size, &limits, &r->input->cost, &excess);
 
+        if (k < 0)
+                return refuse_cost(r, k, &excess);
         if (!yaml_parser_initialize(&r->parser))
                 return error_memory(r->e);
         yaml_parser_set_input_string(&r->parser, (const unsigned char *)r->text, r->size);
@@ -284,7 +278,7 @@ static int read_yaml(struct reader *r) {
                 if ((k = advance(r)) < 0)
                         return k;
                 line = line_of(r);
-                if ((k = read_value(r, 1, &document)) < 0 || (k = deliver(r, document, line)) < 0)
+                if ((k = read_value(r, &document)) < 0 || (k = deliver(r, document, line)) < 0)
                         return k;
                 r->json.line = 0;
         }
@@ -296,15 +290,6 @@ static int read_yaml(struct reader *r) {
 static bool looks_like_json(const char *text) {
         text += strspn(text, BLANKS);
         return *text == '{' && text[1 + strspn(text + 1, BLANKS)] == '"';
-}
-
-/* Returns an upper bound, so that a text can be refused before its tree takes any memory. */
-static size_t count_values(const char *text) {
-        size_t n = 0;
-
-        for (; *text; text++)
-                n += *text == ',' || *text == '[' || *text == '{';
-        return n;
 }
 
 /* Overwrites `n` bytes with spaces, except for the line breaks, whose number it returns. */
@@ -323,10 +308,14 @@ static unsigned erase(char **at, size_t n) {
  * not a subset of YAML 1.1: it has surrogate pairs, longer keys, and several objects without a separator. */
 static int read_json(struct reader *r) {
         char *at = r->text + (strncmp(r->text, "\xef\xbb\xbf", 3) ? 0 : 3);
-        int k = looks_like_json(at) ? weigh(r, count_values(at) * NODE_WEIGHT) : 0;
+        struct yaml_cost cost = r->input->cost;
+        struct yaml_excess excess;
+        int k = looks_like_json(at) ? yaml_cost_add_json(at, &limits, &cost, &excess) : 0;
         char *first = NULL;
         unsigned line = 1;
 
+        if (k < 0)
+                return refuse_cost(r, k, &excess);
         while (k >= 0 && looks_like_json(at)) {
                 CLEANUP(jread_decref) json_t *document = NULL;
 
@@ -340,8 +329,10 @@ static int read_json(struct reader *r) {
                 k = deliver(r, document, line);
                 line += erase(&at, (size_t)r->json.position);
         }
-        if (first)
+        if (first) {
                 *first = '~';
+                r->input->cost = cost;
+        }
         return k;
 }
 

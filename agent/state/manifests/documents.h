@@ -6,11 +6,15 @@
 
 #include "agent/base/common/error.h"
 #include "agent/base/config/settings.h"
+#include "pki/yaml_cost.h"
 #include <jansson.h>
+
+enum { DOCUMENTS_BYTES = 64 << 20 }; /* of all scalars, with the aliases expanded */
 
 /* What the files of one set have in common. It starts as zeros. */
 struct documents_input {
-        size_t bytes, weight;     /* of the texts so far; of their trees, which is limited */
+        size_t bytes;             /* of the texts so far */
+        struct yaml_cost cost;    /* of their trees, which is limited */
         struct str_list warnings; /* owned; each begins with its file and line */
 };
 /* Adds a warning, unless there are many already. */

@@ -11,8 +11,8 @@
 
 enum {
         MANIFESTS_OBJECTS = 2000,
-        MANIFESTS_TEXT = 64 << 20,      /* of all files; also of the JSON */
-        MANIFESTS_PACKED = 5000 * 1024, /* five Secrets */
+        MANIFESTS_TEXT = DOCUMENTS_BYTES, /* of all files; also of the JSON */
+        MANIFESTS_PACKED = 5000 * 1024,   /* five Secrets */
         MANIFESTS_REF = sizeof CONFIG_MANIFESTS_STORED + 32,
 };
 

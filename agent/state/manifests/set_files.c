@@ -31,7 +31,9 @@ static int read_file(struct manifest_set *s, const char *path, struct error *e) 
         int r = file_read(path, MANIFESTS_TEXT - s->input.bytes, &text, &size);
 
         if (r == -EFBIG)
-                return error_at(e, path, 0, 0, "with this file, the manifests exceed the limit of %d MiB",
+                return error_at(e, path, 0, 0,
+                                "with this file, the manifests exceed the limit of %d MiB. Apply large sets "
+                                "of CustomResourceDefinitions separately, with kubectl",
                                 MANIFESTS_TEXT >> 20);
         if (r < 0)
                 return error_at(e, path, 0, 0, "failed to read the manifests: %s",

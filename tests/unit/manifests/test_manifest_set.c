@@ -102,7 +102,7 @@ static void test_limits(void **state) {
                 n += snprintf(text + n, sizeof text - (size_t)n, "a%d: &a%d [*a%d, *a%d]\n", i, i, i - 1,
                               i - 1);
         assert_int_equal(manifest_set_parse(&s, text, (size_t)n, "f", &e), -EINVAL);
-        assert_non_null(strstr(e.message, "too many"));
+        assert_non_null(strstr(e.message, "this alias expands to too much"));
         /* The limit is for all files together. */
         assert_int_equal(manifest_set_parse(&s, HEAD, strlen(HEAD), "g", &e), -EINVAL);
         manifest_set_done(&s);

@@ -79,6 +79,9 @@ static int read_all(struct config_reader *r, const char *text, size_t size, stru
         /* A stored configuration keeps its meaning. */
         if (r->judge && !is_standard(r->file) && appended_resolve(docs) < 0)
                 return config_no_memory(r);
+        if ((r->judge || r->before_enrollment) && !is_standard(r->file) &&
+            (k = ydocs_check_size(docs, r->file, r->e)) < 0)
+                return k;
         if ((k = config_survey(r, docs, kinds)) < 0 || (k = read_defaults(r)) < 0 ||
             (k = config_read_documents(r, docs, kinds, flags)) < 0 ||
             (flags && flags->cluster && !flags->join && (k = refuse_join(r, docs, kinds)) < 0))

@@ -100,7 +100,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # libcurl's options have no symbols, so dpkg-shlibdeps cannot derive the minimum version.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "dbus, libcurl4 (>= ${curl_least}), systemd (>= ${systemd_least})")
 # chrony, and the libraries that are loaded on demand for images save and load, snapshots, and nftables rules.
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "chrony, libarchive13, libnftables1")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "chrony, libarchive13, libnftables1, util-linux-extra")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${scripts}/deb/postinst;${scripts}/deb/prerm;${scripts}/deb/postrm")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 

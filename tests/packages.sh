@@ -10,7 +10,7 @@ unit_packages=(iproute2 python3 python3-yaml chrony procps nftables iptables uti
 default_packages=(tcpdump python3-jsonschema keepalived frr strace e2fsprogs zstd systemd-container debootstrap)
 ci_packages=(clang-22 clang-format clang-tidy-22 libclang-rt-22-dev lld-22 llvm-22 shellcheck flake8 containerd runc etcd-server etcd-client
 	lintian rpm zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint haproxy
-	mkdocs mkdocs-material python3-markdown-it)
+	mkdocs mkdocs-material python3-markdown-it rust-coreutils)
 
 # Prints the packages that a build needs on this machine. Debian 12 has no GCC 16, so Clang replaces a missing one.
 packages_to_build() {

@@ -1,16 +1,19 @@
 /* Preloaded into a program: its wall clock is ahead by what the file TRIARCH_CLOCK_SHIFT says (8 bytes,
  * nanoseconds, in the machine's order), so that one network namespace can have a system clock of its own.
- * With TRIARCH_CLOCK=boottime it is that clock, which goes on while the machine is suspended. */
+ * With TRIARCH_CLOCK=boottime it is that clock, which goes on while the machine is suspended. With
+ * TRIARCH_CLOCK=time, time() is shifted too, and so the validity of certificates. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
 
 static const volatile int64_t *shift;
 static clockid_t shifted = CLOCK_REALTIME;
+static int shifts_time;
 static int (*real)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void open_shift(void) {
@@ -20,6 +23,7 @@ __attribute__((constructor)) static void open_shift(void) {
 
         if (which && which[0] == 'b')
                 shifted = CLOCK_BOOTTIME;
+        shifts_time = which && which[0] == 't';
         if (fd >= 0)
                 close(fd);
         if (at != MAP_FAILED)
@@ -38,5 +42,24 @@ int clock_gettime(clockid_t id, struct timespec *t) {
                 t->tv_sec = ns / 1000000000;
                 t->tv_nsec = ns % 1000000000;
         }
+        return r;
+}
+
+time_t time(time_t *ret) {
+        time_t (*next)(time_t *), now;
+
+        *(void **)&next = dlsym(RTLD_NEXT, "time");
+        now = next(NULL) + (shifts_time && shift ? *shift / 1000000000 : 0);
+        if (ret)
+                *ret = now;
+        return now;
+}
+
+/* The kernel reports a clock that was set as unsynchronized, whatever the host's time service does. */
+int adjtimex(struct timex *tx) {
+        const int r = ntp_adjtime(tx);
+
+        if (r >= 0 && shifted == CLOCK_REALTIME && shift && *shift)
+                tx->maxerror = 16000000;
         return r;
 }

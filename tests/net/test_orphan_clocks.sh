@@ -106,7 +106,11 @@ eventually "n1 passes while its clock agrees" clock_is 1 '^healthy ok .*local mo
 eventually "no clock has degraded a master so far" never_degraded
 shift_clock 1 5
 eventually "n1 is degraded once its clock is wrong" clock_is 1 "^degraded .* ahead of the other masters' clocks"
-eventually "the remedy steps it back to the followers' clocks" says '^-(5\.0|4\.9)[0-9]* seconds$' ctl 1 status --clock-step
+steps_back() { # the command's own clock is not shifted
+	local step
+	step=$(ctl 1 status --clock-step) && says '^-(5[01]..|49..)$' echo $(($(date -d "$step" +%s%3N) - $(date +%s%3N)))
+}
+eventually "the remedy steps it back to the followers' clocks" steps_back
 eventually "another master holds the VIP" owner_is_not 1
 eventually "n2 and n3 still pass" leads 2 3
 

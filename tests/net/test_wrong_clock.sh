@@ -3,7 +3,8 @@
 # Level: ci, timed
 # shellcheck source=tests/net/agents.sh
 . "$(dirname "$0")/agents.sh"
-needs openssl python3 chronyd chronyc
+uutils_date=/usr/lib/cargo/bin/coreutils/date
+needs openssl python3 chronyd chronyc $uutils_date
 isolate "$@"
 use_own_chronyd
 build_hosts 3
@@ -21,11 +22,14 @@ set_clock() { # I SECONDS
 	shift_s[$1]=$2
 	python3 -c 'import struct, sys; sys.stdout.buffer.write(struct.pack("q", int(float(sys.argv[1]) * 1e9)))' "$2" 1<>"$dir/a$1/shift"
 }
-# Does to the shifted clock what `date -us` does with the printed step.
+step_of() { TRIARCH_CLOCK_SHIFT=$dir/a$1/shift LD_PRELOAD=$shifter ctl "$1" status --clock-step; } # I
+# Does to the shifted clock what `date -us` does with the printed time. Both implementations must read the same time.
 apply_step() { # I
-	local step
-	step=$(ctl "$1" status --clock-step) && date -ud "$step" >/dev/null &&
-		set_clock "$1" "$(python3 -c "print(${shift_s[$1]} ${step% seconds})")"
+	local step read_at gnu
+	step=$(step_of "$1") && read_at=$EPOCHREALTIME && gnu=$(date -ud "$step" +%s.%3N) &&
+		prints "${gnu/./}" cut -c1-13 <(TZ=Asia/Tokyo $uutils_date -ud "$step" +%s%N) &&
+		set_clock "$1" "$(python3 -c "print($gnu - $read_at)")" &&
+		python3 -c "assert abs(${shift_s[$1]}) < 1"
 }
 no_findings() {
 	local i
@@ -36,6 +40,11 @@ is_healthy() { field_is "$1" 's["class"]' healthy; }                            
 never_degraded() { ! grep 'healthy -> degraded.*clock' "$@"; }                                   # LOG...
 refuses_step() { ! ctl "$1" status --clock-step; }                                               # I
 page() { in_ns "$1" python3 -c 'import sys, urllib.request as r; print(r.urlopen(sys.argv[1]).read().decode())' "http://127.0.0.1:7645$2"; } # I PATH
+# A chronyd whose time server says that the clock is so far ahead.
+set_source() { # I SECONDS
+	stop "source$1"
+	on_host=$1 spawn "source$1" python3 "$here/fakechronyd.py" "$dir/a$1/shift" $((-$2))
+}
 # The command changes no file. It has no CA here, so it fails in any case.
 sign() { # I [OPTION]
 	cat >"$dir/cluster.yaml" <<-END
@@ -149,3 +158,30 @@ check "but the CAs do not change" says "refusing to change the CAs" as_master "$
 check "the correct clock stays healthy" is_healthy "$right"
 check "the step applies" apply_step "$wrong"
 check_within 5 "and corrects the clock" no_findings "$wrong" "$right"
+
+section='two different wrong clocks'
+kill "${chronyd[$right]}" "${chronyd[$third]}"
+wait "${chronyd[$right]}" "${chronyd[$third]}"
+TRIARCH_CLOCK_SHIFT=$dir/a$third/shift LD_PRELOAD=$shifter start_agent "$third"
+set_clock 1 0 && set_source 1 0
+set_clock 2 3600 && set_source 2 3600
+set_clock 3 -3600 && set_source 3 -3600
+for i in $hosts; do
+	check_within 20 "n$i says so" says '^[^=]*No majority of the clocks agrees' ctl "$i" status
+	check "n$i has no step" refuses_step "$i"
+done
+
+section='a wrong majority'
+set_clock 3 3600 && set_source 3 3600
+check_within 10 "the correct master names its source" says "^[^=]*n1 is 1 hour behind[^=]*time source 10.77.0.254 of n1 disagrees[^=]*\$" ctl 1 status
+check "and has no step" says 'no step to apply.*10.77.0.254' step_of 1
+check_within 10 "the others print no remedy" says '^[^=]*time source of n1 disagrees[^=]*$' ctl 2 status
+stop source1
+check_within 10 "the majority's own sources suffice" says 'time source of n[23] disagrees' ctl 1 status
+check "to prevent the step" refuses_step 1
+
+section='all sources agree with the majority'
+for i in 2 3; do set_clock "$i" 0 && set_source "$i" 0; done
+set_clock 1 7 && set_source 1 7
+check_within 10 "there is a remedy" says 'n1 is [67][.0-9]* s ahead.*Run .step=' ctl 1 status
+check "whose step applies" apply_step 1

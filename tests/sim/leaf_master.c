@@ -51,8 +51,9 @@ static bool clock_signs(const struct ls_world *w, const struct ls_node *d, const
 
         for (const struct ls_node *o = w->nodes; o < w->nodes + w->n; o++)
                 if (o != d && !o->off)
-                        clock_readings_add(&all, (struct clock_reading){
-                                                         "other", (double)(o->offset - d->offset), 0, 0 });
+                        clock_readings_add(
+                                &all, (struct clock_reading){ .node = "other",
+                                                              .offset_s = (double)(o->offset - d->offset) });
         clock_check_of(&all, CLOCK_TOLERANCE_S, &check);
         return check.trust == CLOCK_TRUSTED || !LEAF_RULE(CLOCK) ||
                due_by_any_clock(leaf_of(d), due,

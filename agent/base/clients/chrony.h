@@ -60,12 +60,15 @@ struct clock_state {
         double error_bound; /* seconds: |correction| + dispersion + delay / 2 */
         double age;         /* seconds since the last update */
         char reason[160];   /* human-readable: offset, limit, source */
+        char source[64];    /* what chronyd follows; "": nothing, or unknown */
         bool from_chronyd;
         bool orphan;     /* no time server: the time comes from this clock or from another master's */
         bool unverified; /* CLOCK_OFFSET only because the source has been silent for too long */
 };
 /* Returns true if the measured offset exceeds the limit. */
 bool clock_is_wrong(const struct clock_state *s);
+/* Returns true if a time server outside the cluster has recently measured the clock, right or wrong. */
+bool clock_has_server(const struct clock_state *s);
 /* Returns true if the clock is not good yet but may be within seconds: chronyd has no sample, or it has
  * reduced the offset since `before`. With `before` NULL, that is assumed. */
 bool clock_is_settling(const struct clock_state *before, const struct clock_state *s);

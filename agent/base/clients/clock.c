@@ -138,11 +138,17 @@ void clock_judge(const struct chrony_tracking *t, struct timespec now, double ma
         if (!judge_leader(t, max_offset, &s) && !judge_unsynchronised(t, &s) &&
             !judge_offset(t, max_offset, &s) && !judge_silent(t, max_offset, &s) && !judge_ahead(t, &s))
                 judge_good(t, &s);
+        if (clock_has_server(&s))
+                source_name(t, s.source);
         *ret = s;
 }
 
 bool clock_is_wrong(const struct clock_state *s) {
         return s->verdict == CLOCK_OFFSET && !s->unverified;
+}
+
+bool clock_has_server(const struct clock_state *s) {
+        return !s->orphan && (s->verdict == CLOCK_GOOD || clock_is_wrong(s));
 }
 
 bool clock_is_settling(const struct clock_state *before, const struct clock_state *s) {

@@ -10,6 +10,8 @@ enum { COMPARABLE = 3, SPREAD_PART = 4 };
 const char *const clock_reference_words[CLOCK_REFERENCES] = { "majority", "timeSource", "apiServer",
                                                               "oneMaster" };
 
+static const char *const doubt_words[CLOCK_DOUBTS] = { "", "timeSource", "noMajority" };
+
 void clock_readings_add(struct clock_readings *all, struct clock_reading reading) {
         if (all->n < CLOCK_READINGS_MAX)
                 all->v[all->n++] = reading;
@@ -65,17 +67,54 @@ enum clock_vote clock_vote(const struct clock_readings *all, size_t who, double 
         return apart_s(own, median) > limit_s / 2 ? CLOCK_NEAR_MAJORITY : CLOCK_WITH_MAJORITY;
 }
 
-static void add(struct clock_findings *all, const char *node, const char *other,
-                enum clock_reference reference, double ahead_s) {
+/* A chronyd that slews the clock reports a slightly old correction, hence the share of the error. */
+void clock_finding_weigh(struct clock_finding *f, const struct clock_readings *all, size_t who,
+                         double limit_s) {
+        const double tolerance_s = MAX(limit_s, MIN(fabs(f->ahead_s) / SPREAD_PART, CLOCK_SERIOUS_S));
+        const struct clock_reading reference = { .offset_s = all->v[who].offset_s - f->ahead_s,
+                                                 .error_s = all->v[who].error_s };
+
+        if (f->reference != CLOCK_BY_MAJORITY && all->n >= COMPARABLE) {
+                f->doubt = CLOCK_DOUBT_NO_MAJORITY;
+                return;
+        }
+        for (size_t i = 0; i < all->n; i++) {
+                struct clock_reading source = all->v[(who + i) % all->n]; /* its own server comes first */
+
+                source.offset_s += source.correction_s;
+                if (!source.has_server || apart_s(&source, &reference) <= tolerance_s)
+                        continue;
+                f->doubt = CLOCK_DOUBT_TIME_SOURCE;
+                snprintf(f->objector, sizeof f->objector, "%s", source.node);
+                snprintf(f->source, sizeof f->source, "%s", source.source ?: "");
+                return;
+        }
+}
+
+static void insert(struct clock_findings *all, const struct clock_finding *f) {
         size_t at = all->n;
 
         if (all->n == CLOCK_FINDINGS_MAX)
                 return;
-        for (all->n++; at > 0 && fabs(all->v[at - 1].ahead_s) < fabs(ahead_s); at--)
+        for (all->n++; at > 0 && fabs(all->v[at - 1].ahead_s) < fabs(f->ahead_s); at--)
                 all->v[at] = all->v[at - 1];
-        all->v[at] = (struct clock_finding){ .reference = reference, .ahead_s = ahead_s };
-        snprintf(all->v[at].node, NODE_NAME_SIZE, "%s", node);
-        snprintf(all->v[at].other, NODE_NAME_SIZE, "%s", other);
+        all->v[at] = *f;
+}
+
+struct comparison {
+        const struct clock_readings *all;
+        double limit_s;
+        struct clock_findings *found;
+};
+
+static void add(const struct comparison *c, const struct clock_reading *wrong, const char *other,
+                enum clock_reference reference, double ahead_s) {
+        struct clock_finding f = { .reference = reference, .ahead_s = ahead_s };
+
+        snprintf(f.node, sizeof f.node, "%s", wrong->node);
+        snprintf(f.other, sizeof f.other, "%s", other);
+        clock_finding_weigh(&f, c->all, (size_t)(wrong - c->all->v), c->limit_s);
+        insert(c->found, &f);
 }
 
 /* Tells whether the time server of `r` is a third clock that agrees with `other`. */
@@ -87,34 +126,36 @@ static bool source_decides(const struct clock_reading *r, const struct clock_rea
                apart_s(&source, other) <= limit_s;
 }
 
-static void compare_without_majority(const struct clock_readings *all, double limit_s,
-                                     struct clock_findings *ret) {
+static void compare_without_majority(const struct comparison *c) {
+        const struct clock_readings *all = c->all;
+        const double limit_s = c->limit_s;
         const struct clock_reading *own = all->v, *far = own;
 
         if (all->n == 1 && fabs(own->correction_s) > limit_s)
-                add(ret, own->node, "", CLOCK_BY_TIME_SOURCE, -own->correction_s);
+                add(c, own, "", CLOCK_BY_TIME_SOURCE, -own->correction_s);
         for (const struct clock_reading *r = own + 1; r < all->v + all->n; r++)
                 if (apart_s(r, own) > apart_s(far, own))
                         far = r;
         if (apart_s(far, own) <= limit_s)
                 return;
         if (source_decides(own, far, limit_s))
-                add(ret, own->node, "", CLOCK_BY_TIME_SOURCE, -own->correction_s);
+                add(c, own, "", CLOCK_BY_TIME_SOURCE, -own->correction_s);
         else if (source_decides(far, own, limit_s))
-                add(ret, far->node, "", CLOCK_BY_TIME_SOURCE, -far->correction_s);
+                add(c, far, "", CLOCK_BY_TIME_SOURCE, -far->correction_s);
         else
-                add(ret, own->node, far->node, CLOCK_BY_ONE_MASTER, own->offset_s - far->offset_s);
+                add(c, own, far->node, CLOCK_BY_ONE_MASTER, own->offset_s - far->offset_s);
 }
 
 void clock_findings_of(const struct clock_readings *all, double limit_s, struct clock_findings *ret) {
+        const struct comparison c = { all, limit_s, ret };
         double ahead_s;
 
         ret->n = 0;
         for (size_t i = 0; i < all->n; i++)
                 if (clock_vote(all, i, limit_s, &ahead_s) == CLOCK_OUTLIER)
-                        add(ret, all->v[i].node, "", CLOCK_BY_MAJORITY, ahead_s);
+                        add(&c, &all->v[i], "", CLOCK_BY_MAJORITY, ahead_s);
         if (all->n > 0 && ret->n == 0 && clock_vote(all, 0, limit_s, &ahead_s) == CLOCK_NO_MAJORITY)
-                compare_without_majority(all, limit_s, ret);
+                compare_without_majority(&c);
 }
 
 const struct clock_finding *clock_findings_about(const struct clock_findings *all, const char *node) {
@@ -134,10 +175,21 @@ json_t *clock_findings_json(const struct clock_findings *all) {
         json_t *list = json_array();
 
         for (const struct clock_finding *f = all->v; f < all->v + all->n; f++)
-                json_array_append_new(
-                        list, json_pack("{s:s, s:f, s:s, s:s}", "node", f->node, "aheadSeconds", f->ahead_s,
-                                        "reference", clock_reference_words[f->reference], "other", f->other));
+                json_array_append_new(list, json_pack("{s:s, s:f, s:s, s:s, s:s, s:s, s:s}", "node", f->node,
+                                                      "aheadSeconds", f->ahead_s, "reference",
+                                                      clock_reference_words[f->reference], "other", f->other,
+                                                      "doubt", doubt_words[f->doubt], "objector", f->objector,
+                                                      "source", f->source));
         return list;
+}
+
+/* Returns n if the word is not among the n words. */
+static unsigned index_of(const char *word, const char *const *words, unsigned n) {
+        unsigned i = 0;
+
+        while (i < n && strcmp(word, words[i]) != 0)
+                i++;
+        return i;
 }
 
 void clock_findings_read(const json_t *list, struct clock_findings *ret) {
@@ -147,11 +199,22 @@ void clock_findings_read(const json_t *list, struct clock_findings *ret) {
         ret->n = 0;
         json_array_foreach(list, i, o) {
                 const json_t *ahead = json_object_get(o, "aheadSeconds");
+                struct clock_finding f = {
+                        .reference =
+                                index_of(json_text(o, "reference"), clock_reference_words, CLOCK_REFERENCES),
+                        .ahead_s = json_number_value(ahead),
+                        .doubt = index_of(json_text(o, "doubt"), doubt_words, CLOCK_DOUBTS),
+                };
 
-                for (enum clock_reference k = 0; k < CLOCK_REFERENCES && json_is_number(ahead); k++)
-                        if (!strcmp(json_text(o, "reference"), clock_reference_words[k]))
-                                add(ret, json_text(o, "node"), json_text(o, "other"), k,
-                                    json_number_value(ahead));
+                if (!json_is_number(ahead) || f.reference == CLOCK_REFERENCES)
+                        continue;
+                if (f.doubt == CLOCK_DOUBTS) /* a newer agent's reason forbids the step, too */
+                        f.doubt = CLOCK_DOUBT_NO_MAJORITY;
+                snprintf(f.node, sizeof f.node, "%s", json_text(o, "node"));
+                snprintf(f.other, sizeof f.other, "%s", json_text(o, "other"));
+                snprintf(f.objector, sizeof f.objector, "%s", json_text(o, "objector"));
+                snprintf(f.source, sizeof f.source, "%s", json_text(o, "source"));
+                insert(ret, &f);
         }
 }
 
@@ -201,10 +264,20 @@ struct clock_text clock_finding_text(const struct clock_finding *f) {
         return t;
 }
 
-struct clock_text clock_remedy(const char *unit) {
+struct clock_text clock_doubt_text(const struct clock_finding *f) {
         struct clock_text t;
 
-        snprintf(t.v, sizeof t.v, "step=$(triarch status --clock-step) && date -us \"$step\"%s%s",
-                 *unit ? " && systemctl restart " : "", unit);
+        if (f->doubt == CLOCK_DOUBT_NO_MAJORITY)
+                return (struct clock_text){
+                        "No majority of the clocks agrees, so a step could spread the error. "
+                        "Compare `date` on each master with a clock that you trust, and check `chronyc "
+                        "sources` there"
+                };
+        snprintf(t.v, sizeof t.v,
+                 "But the time source %s%sof %s disagrees with that reference, so a step could spread the "
+                 "error. "
+                 "Compare `date` on each master with a clock that you trust, and check `chronyc sources` on "
+                 "%s",
+                 f->source, *f->source ? " " : "", f->objector, f->objector);
         return t;
 }

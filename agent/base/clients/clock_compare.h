@@ -16,6 +16,8 @@ struct clock_reading {
         double offset_s;     /* its clock minus the local one */
         double error_s;      /* the offset is exact within this bound, whatever the delays were */
         double correction_s; /* if its chronyd has measured an error against a time server; otherwise 0 */
+        bool has_server;     /* a time server outside the cluster has measured this clock */
+        const char *source;  /* that server, if it is known; borrowed */
 };
 struct clock_readings { /* the local clock comes first */
         struct clock_reading v[CLOCK_READINGS_MAX];
@@ -42,10 +44,20 @@ enum clock_reference {
 };
 extern const char *const clock_reference_words[CLOCK_REFERENCES]; /* of the JSON output and the metrics */
 
+enum clock_doubt { /* why a step to the reference could spread an error */
+                   CLOCK_DOUBT_NONE,
+                   CLOCK_DOUBT_TIME_SOURCE, /* the time server of `objector` contradicts the reference */
+                   CLOCK_DOUBT_NO_MAJORITY, /* there are three clocks or more, and no majority of them agrees
+                                             */
+                   CLOCK_DOUBTS,
+};
+
 struct clock_finding {
         char node[NODE_NAME_SIZE], other[NODE_NAME_SIZE];
         enum clock_reference reference;
         double ahead_s; /* the node's clock minus the reference */
+        enum clock_doubt doubt;
+        char objector[NODE_NAME_SIZE], source[64]; /* a node, and its time server; "": unknown */
 };
 struct clock_findings { /* the largest error comes first */
         struct clock_finding v[CLOCK_FINDINGS_MAX];
@@ -55,13 +67,16 @@ struct clock_findings { /* the largest error comes first */
 void clock_findings_of(const struct clock_readings *all, double limit_s, struct clock_findings *ret);
 /* Returns the finding that calls this node's clock into question, or NULL. */
 const struct clock_finding *clock_findings_about(const struct clock_findings *all, const char *node);
+/* Sets the doubt of a finding about clock number `who`. This alone decides whether the remedy has a step. */
+void clock_finding_weigh(struct clock_finding *f, const struct clock_readings *all, size_t who,
+                         double limit_s);
 bool clock_finding_is_serious(const struct clock_finding *f); /* false for NULL */
 
 json_t *clock_findings_json(const struct clock_findings *all);
 void clock_findings_read(const json_t *list, struct clock_findings *ret); /* skips invalid entries */
 
 struct clock_text {
-        char v[2 * NODE_NAME_SIZE + 128];
+        char v[2 * NODE_NAME_SIZE + 384];
 };
 /* Returns "0.250 s", "10 minutes", "8 hours" or "2 years", without the sign. */
 struct clock_text clock_amount_text(double seconds);
@@ -69,14 +84,21 @@ struct clock_text clock_amount_text(double seconds);
 struct clock_text clock_error_text(const struct clock_finding *f);
 /* Returns "the clock of host3 is 10 minutes ahead of the other masters' clocks". */
 struct clock_text clock_finding_text(const struct clock_finding *f);
+/* Returns the sentences that replace the remedy of a finding that has a doubt. */
+struct clock_text clock_doubt_text(const struct clock_finding *f);
 
-/* Debian has this name as an alias while the unit is enabled, so it serves for any other machine. */
-#define CHRONY_UNIT_ANYWHERE "chronyd"
-/* Returns the shell command that corrects a wrong clock. `unit` is chronyd's, or "" without chrony.
+/* Restarts chronyd under any of its unit names, but only if it runs: a start would stop another time service.
+ * systemd-timesyncd needs no restart, because the kernel tells it of a step. */
+#define CHRONY_RESTART "systemctl try-restart 'chrony.*' 'chronyd*'"
+/* The shell command that corrects a wrong clock, on any machine.
  *
  * `chronyc makestep` does nothing for minutes after a jump, because chronyd has dropped its samples. A
- * restart alone needs a time server. So the command takes the step from a new comparison, and stops there if
- * that finds no error. The restart discards the correction that chronyd may still be applying. */
-struct clock_text clock_remedy(const char *unit);
+ * restart alone needs a time server. So the command takes the time from a new comparison, and stops there if
+ * that finds no error. The restart discards the correction that chronyd may still be applying. Without a time
+ * server, nothing else writes the hardware clock, whose error would return at the next boot. */
+#define CLOCK_REMEDY                                                                                         \
+        "step=$(triarch status --clock-step) && date -us \"$step\" && " CHRONY_RESTART                       \
+        " && { [ ! -e " CLOCK_RTC_DEVICE " ] || hwclock -w; }"
+#define CLOCK_RTC_DEVICE "/dev/rtc0"
 
 #endif

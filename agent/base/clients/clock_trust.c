@@ -44,14 +44,18 @@ static void add_member(struct clock_readings *all, const json_t *member) {
                                                                 .error_s = json_number_value(error) });
 }
 
-/* Only the agent knows what the other master's chronyd has measured. */
-static bool other_is_wrong(const json_t *status, const struct clock_finding *dispute) {
-        const struct clock_finding *other;
+/* Only the agent knows what each master's chronyd has measured. */
+static void apply_time_sources(const json_t *status, struct clock_check *check) {
+        const struct clock_finding *own, *other;
         struct clock_findings found;
 
         clock_findings_read(json_object_get(status, "clockFindings"), &found);
-        other = clock_findings_about(&found, dispute->other);
-        return other && other->reference == CLOCK_BY_TIME_SOURCE;
+        own = clock_findings_about(&found, json_text(status, "node"));
+        other = clock_findings_about(&found, check->finding.other);
+        if (own)
+                check->finding.doubt = own->doubt;
+        if (check->trust == CLOCK_DISPUTED && other && other->reference == CLOCK_BY_TIME_SOURCE)
+                check->trust = CLOCK_TRUSTED;
 }
 
 void clock_check_status(const json_t *status, double tolerance_s, struct clock_check *ret) {
@@ -62,8 +66,7 @@ void clock_check_status(const json_t *status, double tolerance_s, struct clock_c
         all.v[0].node = json_text(status, "node");
         json_array_foreach(json_object_get(status, "members"), i, member) add_member(&all, member);
         clock_check_of(&all, tolerance_s, ret);
-        if (ret->trust == CLOCK_DISPUTED && other_is_wrong(status, &ret->finding))
-                ret->trust = CLOCK_TRUSTED;
+        apply_time_sources(status, ret);
 }
 
 void clock_check_agent(const char *socket_path, double tolerance_s, struct clock_check *ret) {
@@ -99,6 +102,18 @@ bool chrony_confirms_clock(uint16_t port) {
         return s.from_chronyd && !s.orphan && s.verdict == CLOCK_GOOD;
 }
 
+static void weigh_by_own_source(const char *node, struct clock_finding *f) {
+        struct clock_readings alone = { .n = 1 };
+        struct clock_state s;
+
+        clock_read(PORT_CHRONY, CHRONY_MS, CLOCK_SERIOUS_S / 2.0, &s);
+        alone.v[0] = (struct clock_reading){ .node = node,
+                                             .correction_s = s.correction,
+                                             .has_server = clock_has_server(&s),
+                                             .source = s.source };
+        clock_finding_weigh(f, &alone, 0, CLOCK_SERIOUS_S / 2.0);
+}
+
 void clock_check_worker(const char *node, struct clock_check *ret) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         double ahead_s;
@@ -107,9 +122,10 @@ void clock_check_worker(const char *node, struct clock_check *ret) {
         if (kube_open(KUBE_KUBELET_CONF, NULL, &k, NULL) < 0 ||
             !kube_clock_differs(k, CLOCK_SERIOUS_S, &ahead_s))
                 return;
-        ret->trust = chrony_confirms_clock(PORT_CHRONY) ? CLOCK_DISPUTED : CLOCK_CONTRADICTED;
         ret->finding = (struct clock_finding){ .reference = CLOCK_BY_API_SERVER, .ahead_s = ahead_s };
         snprintf(ret->finding.node, sizeof ret->finding.node, "%s", node);
+        weigh_by_own_source(node, &ret->finding);
+        ret->trust = ret->finding.doubt == CLOCK_DOUBT_NONE ? CLOCK_CONTRADICTED : CLOCK_DISPUTED;
 }
 
 int clock_refuse(const struct clock_check *check, const char *action, struct error *e) {

@@ -34,7 +34,7 @@ void clock_check_master(const char *root, const struct config *c, struct clock_c
 /* Asks only the agent. */
 void clock_check_agent(const char *socket_path, double tolerance_s, struct clock_check *ret);
 /* Judges a worker's clock by the API server's, with the tolerance CLOCK_SERIOUS_S. It is only disputed if its
- * own time server confirms it. */
+ * own time server contradicts the API server. */
 void clock_check_worker(const char *node, struct clock_check *ret);
 
 /* Sets *e to "refusing to ACTION, because ...", with the remedy and the override. Returns -EINVAL. */

@@ -30,10 +30,10 @@ const struct command tree_operate[] = {
                          "health is unknown. Without it, the exit status is 0 whenever the agent responds.",
           .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v\n"
                       "# Report the health to a script\ntriarch status --check -o json",
-          .options = OPTIONS(FLAG("check", "report the health in the exit status"),
-                             FLAG("clock-step", "print this clock's correction for `date -us`, or fail"),
-                             SOCKET, CONFIG, OUTPUT,
-                             VERBOSE("show health checks, protocol details and recent events")) },
+          .options = OPTIONS(
+                  FLAG("check", "report the health in the exit status"),
+                  FLAG("clock-step", "if this clock is wrong, print the right time for `date -us`"), SOCKET,
+                  CONFIG, OUTPUT, VERBOSE("show health checks, protocol details and recent events")) },
         { .path = "master",
           .needs = NEEDS_MASTER,
           .alias = "member",

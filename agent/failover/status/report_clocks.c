@@ -2,6 +2,7 @@
 #include "agent/base/clients/clock_compare.h"
 #include "agent/failover/health/evidence_clock.h"
 #include "agent/failover/status/report.h"
+#include <math.h>
 
 static double limit_of(const struct report *r, size_t n, size_t peers_with_source) {
         const double limit_s = r->config->time_max_offset_s;
@@ -12,6 +13,18 @@ static double limit_of(const struct report *r, size_t n, size_t peers_with_sourc
                 return limit_s;
         return evidence_clock_limit_s(n, peers_with_source + evidence_clock_has_source(r->clock->verdict),
                                       limit_s);
+}
+
+/* An offset within the limit is reported only if the member's server has been silent for too long. */
+static struct clock_reading reading_of(const struct report *r, const struct report_member *m,
+                                       bool may_have_server) {
+        const bool is_silent = m->correction_s != 0 && fabs(m->correction_s) <= r->config->time_max_offset_s;
+
+        return (struct clock_reading){ .node = m->name,
+                                       .offset_s = m->system_s,
+                                       .error_s = m->error_s,
+                                       .correction_s = may_have_server ? m->correction_s : 0,
+                                       .has_server = may_have_server && m->has_source && !is_silent };
 }
 
 /* In orphan mode, a chronyd's source is another master, and so not a third clock. All transports have the
@@ -27,13 +40,16 @@ void report_clock_findings(const struct report *r, struct clock_findings *ret) {
                 return;
         if (has_server && clock_is_wrong(r->clock))
                 all.v[0].correction_s = r->clock->correction;
+        if (has_server && clock_has_server(r->clock)) {
+                all.v[0].has_server = true;
+                all.v[0].source = r->clock->source;
+        }
         for (size_t i = 0; t && i < t->n_members; i++) {
                 const struct report_member *m = &t->members[i];
 
                 with_source += m->compared && m->has_source;
                 if (m->compared)
-                        clock_readings_add(&all, (struct clock_reading){ m->name, m->system_s, m->error_s,
-                                                                         has_server ? m->correction_s : 0 });
+                        clock_readings_add(&all, reading_of(r, m, has_server));
         }
         clock_findings_of(&all, limit_of(r, all.n, with_source), ret);
 }

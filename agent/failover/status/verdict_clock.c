@@ -51,43 +51,52 @@ static bool is_self(const struct status_cluster *c, const char *node) {
         return false;
 }
 
-static const char *chrony_unit(const struct status_cluster *c, const char *node) {
-        return c->chrony_unit && is_self(c, node) ? c->chrony_unit : CHRONY_UNIT_ANYWHERE;
+static bool lacks_chrony(const struct status_cluster *c, const char *node) {
+        return c->chrony_unit && !*c->chrony_unit && is_self(c, node);
 }
 
 /* A restart could step a correct clock to the time of a wrong server, so it is only for a chronyd that has no
  * server. After a jump, it would otherwise need minutes to find one. */
 void verdict_advise_on_clock(const struct status_cluster *c, const struct status_master *m,
                              char line[STATUS_LINE_SIZE]) {
-        const char *node = status_master_name(m), *unit = chrony_unit(c, m->name);
+        const char *node = status_master_name(m);
 
         if (m->clock == STATUS_CLOCK_RECOVERS)
                 verdict_append(line, "Its clock is correct again, and counts as healthy after a minute.");
         else if (m->clock != STATUS_CLOCK_NO_SOURCE)
                 verdict_append(line, "Check the time servers in `chronyc sources` on %s.", node);
-        else if (!*unit)
+        else if (lacks_chrony(c, m->name))
                 verdict_append(line, "Install chrony on %s.", node);
         else
                 verdict_append(line,
-                               "Run `systemctl restart %s` on %s. If the problem remains, check `chronyc "
-                               "sources` there.",
-                               unit, node);
+                               "Run `" CHRONY_RESTART "` on %s. If the problem remains, check `systemctl "
+                               "status chronyd` and `chronyc sources` there.",
+                               node);
 }
 
+static const struct clock_finding *first_doubt(const struct clock_findings *all) {
+        for (const struct clock_finding *f = all->v; f < all->v + all->n; f++)
+                if (f->doubt != CLOCK_DOUBT_NONE)
+                        return f;
+        return NULL;
+}
+
+/* Of two clocks, the doubt concerns only this one. The remedy may still be right for the other. */
 static void describe(const struct status_cluster *c, char line[STATUS_LINE_SIZE]) {
-        const struct clock_finding *f = c->clocks.v;
+        const struct clock_finding *f = c->clocks.v, *doubted = first_doubt(&c->clocks);
 
         for (size_t i = 0; i < c->clocks.n; i++)
                 verdict_append(line, "%s%s", i ? ", and " : "", clock_finding_text(&f[i]).v);
-        if (f->reference == CLOCK_BY_ONE_MASTER)
+        if (f->reference == CLOCK_BY_ONE_MASTER && f->doubt != CLOCK_DOUBT_NO_MAJORITY)
                 verdict_append(line,
                                ". The two differ, and no third clock decides. Compare `date` on both with a "
                                "clock that you trust, and run `%s` only on the wrong one.",
-                               clock_remedy(CHRONY_UNIT_ANYWHERE).v);
-        else if (c->clocks.n > 1)
-                verdict_append(line, ". Run `%s` on each of them.", clock_remedy(CHRONY_UNIT_ANYWHERE).v);
+                               CLOCK_REMEDY);
+        else if (doubted)
+                verdict_append(line, ". %s.", clock_doubt_text(doubted).v);
         else
-                verdict_append(line, ". Run `%s` on %s.", clock_remedy(chrony_unit(c, f->node)).v, f->node);
+                verdict_append(line, ". Run `%s` on %s.", CLOCK_REMEDY,
+                               c->clocks.n > 1 ? "each of them" : f->node);
 }
 
 bool verdict_clock_differs(const struct status_cluster *c, struct status_verdict *v) {

@@ -23,12 +23,14 @@ bool clock_floor_applies(const struct clock_floor *f) {
 }
 
 time_t clock_floor_next(const struct clock_floor *f, const struct clock_check *check) {
+        const bool is_certainly_wrong =
+                check->trust == CLOCK_CONTRADICTED && check->finding.doubt == CLOCK_DOUBT_NONE;
+
         /* Nothing has checked the hardware clock yet. The next run saves the time, a minute later. */
         if (!f->same_boot && f->saved)
                 return f->saved < f->now || clock_floor_applies(f) ? f->saved : f->now;
         /* The earlier of two clocks is a safe lower bound. */
-        if (check->trust == CLOCK_CONTRADICTED ||
-            (check->trust == CLOCK_DISPUTED && check->finding.ahead_s > 0))
+        if (is_certainly_wrong || (check->trust != CLOCK_TRUSTED && check->finding.ahead_s > 0))
                 return f->now - (time_t)check->finding.ahead_s;
         return f->now;
 }

@@ -52,7 +52,7 @@ void preflight_time(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, c->level, c->name,
                               "the clock is wrong (%s): %s. If the time source is right, set the clock with "
                               "`chronyc makestep && systemctl restart %s`",
-                              s.reason, both, *unit ? unit : CHRONY_UNIT_ANYWHERE);
+                              s.reason, both, *unit ? unit : "chronyd");
         else if (*unit)
                 preflight_add(p, c->level, c->name,
                               "cannot verify the clock (%s). Run `systemctl restart %s`. If the problem "

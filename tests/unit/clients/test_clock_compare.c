@@ -5,6 +5,7 @@
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -14,7 +15,9 @@ static struct clock_readings readings(const double *offsets_s, size_t n) {
         struct clock_readings all = { 0 };
 
         for (size_t i = 0; i < n; i++)
-                clock_readings_add(&all, (struct clock_reading){ names[i], offsets_s[i], i ? 0.001 : 0, 0 });
+                clock_readings_add(&all, (struct clock_reading){ .node = names[i],
+                                                                 .offset_s = offsets_s[i],
+                                                                 .error_s = i ? 0.001 : 0 });
         return all;
 }
 
@@ -147,10 +150,56 @@ static void test_a_time_server_settles_a_dispute(void **state) {
         assert_int_equal(trust_of_two("a", "oneMaster", "b"), CLOCK_DISPUTED);
 }
 
-static void test_remedy(void **state) {
+/* Each clock is right or wrong, and has a correct time server or none. */
+static void test_no_step_contradicts_a_time_server(void **state) {
+        static const double errors_s[] = { 0, 0, 5, 3600, -3600, 63115200 };
+        unsigned seed = 1, steps = 0;
+
         (void)state;
-        assert_string_equal(clock_remedy("").v, "step=$(triarch status --clock-step) && date -us \"$step\"");
-        assert_non_null(strstr(clock_remedy("chrony").v, "\"$step\" && systemctl restart chrony"));
+        for (int round = 0; round < 20000; round++) {
+                const size_t n = 2 + (size_t)round % 4;
+                struct clock_readings all = readings((double[5]){ 0 }, n);
+                struct clock_findings found;
+                const struct clock_finding *own;
+                bool has_server = false;
+                double truth_s[5] = { 0 };
+
+                for (size_t i = 0; i < n; i++) {
+                        truth_s[i] = errors_s[(size_t)rand_r(&seed) % ARRAY_SIZE(errors_s)];
+                        all.v[i].offset_s = truth_s[i] - truth_s[0];
+                        all.v[i].has_server = rand_r(&seed) % 2;
+                        all.v[i].correction_s = all.v[i].has_server ? -truth_s[i] : 0;
+                        has_server |= all.v[i].has_server;
+                }
+                clock_findings_of(&all, 0.1, &found);
+                own = clock_findings_about(&found, "a");
+                if (!own || own->doubt != CLOCK_DOUBT_NONE)
+                        continue;
+                steps++;
+                assert_false(n > 2 && own->reference != CLOCK_BY_MAJORITY);
+                assert_false(has_server && fabs(truth_s[0] - own->ahead_s) > MIN(5, fabs(truth_s[0]) / 2));
+        }
+        assert_true(steps > 2000);
+}
+
+static void test_a_doubt_reaches_the_commands(void **state) {
+        struct clock_readings all = readings((double[]){ 0, 3600, 3600 }, 3);
+        CLEANUP(jread_decref) json_t *status = NULL;
+        struct clock_findings found;
+        struct clock_check check;
+
+        (void)state;
+        all.v[0].has_server = true;
+        all.v[0].source = "192.0.2.1";
+        clock_findings_of(&all, 0.1, &found);
+        status = json_pack("{s:s, s:[{s:s, s:f}, {s:s, s:f}], s:o}", "node", "a", "members", "name", "b",
+                           "systemClockOffsetSeconds", 3600.0, "name", "c", "systemClockOffsetSeconds",
+                           3600.0, "clockFindings", clock_findings_json(&found));
+        clock_findings_read(json_object_get(status, "clockFindings"), &found);
+        assert_non_null(strstr(clock_doubt_text(found.v).v, "the time source 192.0.2.1 of a disagrees"));
+        clock_check_status(status, CLOCK_TOLERANCE_S, &check);
+        assert_int_equal(check.trust, CLOCK_CONTRADICTED);
+        assert_int_equal(check.finding.doubt, CLOCK_DOUBT_TIME_SOURCE);
 }
 
 int main(void) {
@@ -160,7 +209,8 @@ int main(void) {
                 cmocka_unit_test(test_no_delay_makes_a_correct_clock_wrong),
                 cmocka_unit_test(test_trust),
                 cmocka_unit_test(test_a_time_server_settles_a_dispute),
-                cmocka_unit_test(test_remedy),
+                cmocka_unit_test(test_no_step_contradicts_a_time_server),
+                cmocka_unit_test(test_a_doubt_reaches_the_commands),
         };
 
         return cmocka_run_group_tests_name("clock comparison", tests, NULL, NULL);

@@ -411,6 +411,10 @@ static void test_a_clock_that_is_ahead_is_not_saved(void **state) {
                 assert_int_equal(clock_floor_next(&f, &check), 1200);
         check = (struct clock_check){ .trust = CLOCK_DISPUTED, .finding.ahead_s = -28800 };
         assert_int_equal(clock_floor_next(&f, &check), 30000);
+        check.trust = CLOCK_CONTRADICTED;
+        assert_int_equal(clock_floor_next(&f, &check), 58800);
+        check.finding.doubt = CLOCK_DOUBT_TIME_SOURCE; /* the next boot must not follow a wrong majority */
+        assert_int_equal(clock_floor_next(&f, &check), 30000);
 }
 
 int main(void) {

@@ -31,15 +31,13 @@ static enum status_check classify(const struct worker_status *w, const struct cl
 static void describe(const struct worker_status *w, const struct clock_check *clock, char out[VERDICT_SIZE]) {
         snprintf(out, VERDICT_SIZE, "%s is a worker. ", w->name);
         if (clock->trust == CLOCK_DISPUTED) {
-                text_append(out, VERDICT_SIZE,
-                            "Its clock is %s, but agrees with its time server. Check `chronyc sources` here, "
-                            "and `triarch status` on a master.",
-                            clock_error_text(&clock->finding).v);
+                text_append(out, VERDICT_SIZE, "Its clock is %s. %s.", clock_error_text(&clock->finding).v,
+                            clock_doubt_text(&clock->finding).v);
                 return;
         }
         if (clock->trust == CLOCK_CONTRADICTED) {
                 text_append(out, VERDICT_SIZE, "Its clock is %s. Run `%s` on %s.",
-                            clock_error_text(&clock->finding).v, clock_remedy(chrony_unit_here()).v, w->name);
+                            clock_error_text(&clock->finding).v, CLOCK_REMEDY, w->name);
                 return;
         }
         if (*w->unknown) {

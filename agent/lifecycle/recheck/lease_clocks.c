@@ -52,6 +52,6 @@ void lease_clocks_report(const struct lease_clocks *all, const char *master, str
                 out->node = x->node;
                 out->check = NODE_FINDING_CLOCK;
                 node_findings_add(out, "its clock is %s", clock_error_text(&f).v);
-                node_findings_remedy(out, "%s", clock_remedy(CHRONY_UNIT_ANYWHERE).v);
+                node_findings_remedy(out, "%s", CLOCK_REMEDY);
         }
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A machine with its own kernel and Debian's unchanged chrony is the third master, or a worker, and its clock is set. Each time,
-# the test runs the command that `triarch status` has printed, once.
+# the test runs the command that `triarch status` has printed, once. Pods that started with the wrong time must survive a crash
+# and a reboot.
 # Level: long, timed
 # Case worker: long, timed
 # Frugal
@@ -51,13 +52,29 @@ printed_remedy() { # MACHINE
         grep -o -m 1 'step=[^`]*' "$lab_out/status.$1"
 }
 
+chronyd_run() { on "$1" sh -c '! systemctl -q is-active chrony || systemctl show --value -p InvocationID chrony'; } # MACHINE
+
+# User-mode Linux has no hardware clock that can be set.
+fake_hardware_clock() { # MACHINE
+        on "$1" sh -c 'rm -f /run/hwclock; [ -e /dev/rtc0 ] || touch /dev/rtc0
+                echo "#!/bin/sh\necho \$* >/run/hwclock" | install /dev/stdin /usr/sbin/hwclock'
+}
+
 apply_remedy() { # MACHINE MACHINE-THAT-PRINTED-IT
-        local remedy begin=$SECONDS
+        local remedy before begin=$SECONDS
 
         remedy=$(printed_remedy "$2") || remedy=false
+        fake_hardware_clock "$1"
+        before=$(chronyd_run "$1")
         timed on "$1" bash -c "$remedy"
         expect "$1# $remedy" exited 0
         expect "the clock is right at once" clock_agrees "$1" 100
+        expect "the hardware clock is written" on "$1" grep -x -- -w /run/hwclock
+        if [ -n "$before" ]; then
+                expect "chronyd has restarted" [ "$(chronyd_run "$1")" != "$before" ]
+        else
+                expect "chronyd, which did not run, is not started" [ -z "$(chronyd_run "$1")" ]
+        fi
         wait_until 60 finds_no_wrong_clock || fail "host1 still finds a wrong clock"
         say "  corrected after $((SECONDS - begin)) s"
         clock_agrees "$1" 1000 || on "$1" date -s "@$(date +%s.%N)" # so that the next part can pass
@@ -132,12 +149,75 @@ remove_time_server() {
         done
 }
 
+restore_time_server() {
+        local name
+
+        ip rule delete from "$server_address" ipproto udp sport 123 blackhole
+        for name in "$@"; do on "$name" systemctl restart chrony; done
+        for name in "$@"; do expect "chronyd of $name follows the server" wait_until 60 clock_follows "$name"; done
+}
+
+# While a stale sandbox exists, the kubelet stops each new container within seconds.
+programs_run() { # MACHINE SECONDS PROGRAM...
+        local program
+
+        for program in "${@:3}"; do on "$1" pgrep -x --older "$2" "$program" || return; done
+}
+
+has_removed() { on "$1" journalctl -q -b -u triarch-watch -u triarch-node-images | grep "removed the dead $2"; } # MACHINE REGEX
+
+boot_ahead() { # MACHINE PROGRAM...
+        say "--- a boot with a hardware clock that is eight hours ahead"
+        on "$1" sync
+        kernel_arguments="systemd.clock_usec=$(date -d '8 hours' +%s)000000" power_cycle "$1"
+        require "$1" "the pods start with the wrong time" programs_run "$1" 5 "${@:2}"
+}
+
+# A reboot of User-mode Linux would keep the kernel's arguments.
+expect_pods_after_boot() { # MACHINE PROGRAM...
+        say "--- the next boot, with the right time"
+        on "$1" sync
+        power_cycle "$1"
+        require "$1" "the pods keep running" programs_run "$1" 20 "${@:2}"
+        expect "the clock is right" clock_agrees "$1" 5000
+        expect "triarch has removed a sandbox" has_removed "$1" sandbox
+        has_removed "$1" '' || true
+}
+
+test_step_back() {
+        local programs=(etcd kube-apiserver kube-scheduler kube-proxy)
+
+        boot_ahead host3 "${programs[@]}"
+        require host3 "its agent reports" status_has host1 'the clock of host3'
+        expect_masters_name '8 hours ahead of'
+        expect "the time for the next boot is the majority's" saves_right_time host3
+        apply_remedy host3 host3
+
+        say "--- a container crashes"
+        # shellcheck disable=SC2016 # for the machine's shell
+        on host3 sh -c 'kill -KILL $(pidof kube-scheduler)'
+        require host3 "triarch removes it" has_removed host3 'container .*kube-scheduler'
+
+        expect_pods_after_boot host3 "${programs[@]}"
+        require host3 "the Node is ready" k wait --timeout 0 --for condition=Ready node/host3
+        require host3 "no pod is named" omits StaleContainer on host3 triarch status
+}
+
 test_master() {
         local before
 
         join_from_host1 host2
         vm_install host3
         join_from_host1 host3
+        require host3 "the cluster is healthy" is_healthy host1
+
+        say "--- the site has no time server"
+        remove_time_server host1 host2 host3
+        test_step_back
+        jump '-10 minutes' '10 minutes behind'
+        apply_remedy host3 host3
+        say "--- the time server is back"
+        restore_time_server host1 host2 host3
 
         jump '+10 minutes' '10 minutes ahead of'
         apply_remedy host3 host3
@@ -157,20 +237,7 @@ test_master() {
         on host3 sh -c 'systemctl stop chrony && date -s "+10 minutes"' >/dev/null
         expect_masters_name '10 minutes ahead of'
         apply_remedy host3 host2
-        expect "chronyd runs again" on host3 systemctl is-active chrony
-
-        say "--- the site has no time server"
-        remove_time_server host1 host2 host3
-        jump '-10 minutes' '10 minutes behind'
-        apply_remedy host3 host3
-
-        say "--- a boot with a hardware clock that is eight hours ahead"
-        on host3 sync
-        kernel_arguments="systemd.clock_usec=$(date -d '8 hours' +%s)000000" power_cycle host3
-        require host3 "its agent reports" status_has host1 'the clock of host3'
-        expect_masters_name '8 hours ahead of'
-        expect "the time for the next boot is the majority's" saves_right_time host3
-        apply_remedy host3 host3
+        on host3 systemctl start chrony
         require host3 "the cluster is healthy" is_healthy host3
 }
 
@@ -193,6 +260,11 @@ test_worker() {
         say "--- the site has no time server"
         remove_time_server "$worker"
         worker_jump '+2 years' '2 years ahead of' "$worker"
+
+        boot_ahead "$worker" kube-proxy
+        expect_status "$worker" 10 "Its clock is 8 hours ahead of"
+        apply_remedy "$worker" "$worker"
+        expect_pods_after_boot "$worker" kube-proxy
 }
 
 stack=bare

@@ -2,6 +2,8 @@
  * agent/machine/runtime/cri_container.h finds and stops.
  *
  * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id. It logs to $POD_LOGS/0.log
+ *     $POD_ATTEMPT, $POD_LABEL, $POD_SANDBOX      its attempt, one more label's key, and an existing sandbox
+ * cripod SOCKET stop-sandbox ID
  * cripod SOCKET find NAME NODE                    "ID MICROSECONDS", or "none"
  * cripod SOCKET exec ID COMMAND...                "status N"
  * cripod SOCKET compare ID MANIFEST               the difference from its container "main", or "same"
@@ -32,6 +34,13 @@ static int ask(struct cri *c, const char *method, struct pb_out *q, char id[128]
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
 }
 
+/* By default, each run has another, so that a pod can run again. */
+static uint64_t attempt(void) {
+        const char *given = getenv("POD_ATTEMPT");
+
+        return given ? strtoull(given, NULL, 10) : (uint64_t)getpid();
+}
+
 static void put_labels(struct pb_out *config, unsigned field, const char *pod) {
         const char *uid = getenv("POD_UID");
 
@@ -43,17 +52,20 @@ static void put_labels(struct pb_out *config, unsigned field, const char *pod) {
 /* PodSandboxConfig, in the host's network as the control plane's are. */
 static void put_pod(struct pb_out *q, unsigned field, const char *pod) {
         struct pb_out config = { 0 }, metadata = { 0 }, options = { 0 }, security = { 0 }, os = { 0 };
+        const char *label = getenv("POD_LABEL");
 
         pb_text(&metadata, 1, pod);
         pb_text(&metadata, 2, pod);
         pb_text(&metadata, 3, "kube-system");
-        pb_number(&metadata, 4, (uint64_t)getpid()); /* the attempt, so that a pod can run again */
+        pb_number(&metadata, 4, attempt());
         pb_sub(&config, 1, &metadata);
         pb_text(&config, 3, getenv("POD_LOGS"));
         pb_number(&options, 1, NODE_NAMESPACE);
         pb_sub(&security, 1, &options);
         pb_sub(&os, 2, &security);
         put_labels(&config, 6, pod);
+        if (label)
+                pb_entry(&config, 6, label, "1");
         pb_sub(&config, 8, &os);
         pb_sub(q, field, &config);
 }
@@ -62,7 +74,7 @@ static void put_container(struct pb_out *q, const char *name, const char *pod, c
         struct pb_out config = { 0 }, metadata = { 0 }, image = { 0 };
 
         pb_text(&metadata, 1, name);
-        pb_number(&metadata, 2, (uint64_t)getpid());
+        pb_number(&metadata, 2, attempt());
         pb_sub(&config, 1, &metadata);
         pb_text(&image, 1, *image_and_command);
         pb_sub(&config, 2, &image);
@@ -76,14 +88,17 @@ static void put_container(struct pb_out *q, const char *name, const char *pod, c
 
 static int run(struct cri *c, char **args, struct error *e) {
         char pod[256], sandbox[128] = "", id[128] = "";
+        const char *existing = getenv("POD_SANDBOX");
         struct pb_out q = { 0 };
         int r;
 
         snprintf(pod, sizeof pod, "%s-%s", args[0], args[1]);
-        put_pod(&q, 1, pod);
-        if ((r = ask(c, "/runtime.v1.RuntimeService/RunPodSandbox", &q, sandbox, e)) < 0)
-                return r;
-        pb_text(&q, 1, sandbox);
+        if (!existing) {
+                put_pod(&q, 1, pod);
+                if ((r = ask(c, "/runtime.v1.RuntimeService/RunPodSandbox", &q, sandbox, e)) < 0)
+                        return r;
+        }
+        pb_text(&q, 1, existing ? existing : sandbox);
         put_container(&q, args[0], pod, args + 2);
         put_pod(&q, 3, pod);
         if ((r = ask(c, "/runtime.v1.RuntimeService/CreateContainer", &q, id, e)) < 0)
@@ -92,6 +107,13 @@ static int run(struct cri *c, char **args, struct error *e) {
         if ((r = ask(c, "/runtime.v1.RuntimeService/StartContainer", &q, NULL, e)) == 0)
                 puts(id);
         return r;
+}
+
+static int stop_sandbox(struct cri *c, const char *id, struct error *e) {
+        struct pb_out q = { 0 };
+
+        pb_text(&q, 1, id);
+        return ask(c, "/runtime.v1.RuntimeService/StopPodSandbox", &q, NULL, e);
 }
 
 static int find(struct cri *c, char **args, struct error *e) {
@@ -135,6 +157,8 @@ int main(int argc, char **argv) {
 
         if (argc == 4 && !strcmp(argv[2], "stop-all") && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = cri_pods_stop(c, (unsigned)atoi(argv[3]), &e);
+        if (argc == 4 && !strcmp(argv[2], "stop-sandbox") && (r = cri_new(argv[1], &c, &e)) == 0)
+                r = stop_sandbox(c, argv[3], &e);
         if (argc == 3 && !strcmp(argv[2], "remove-all") && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = run_remove_all(c, &e);
         if (argc >= 5 && (r = cri_new(argv[1], &c, &e)) == 0)

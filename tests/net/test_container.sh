@@ -7,38 +7,7 @@
 needs runc gcc
 isolate "$@"
 
-pod() { "$BUILD/tests/cripod" "$dir/node/c.sock" "$@"; }
-# What runs in the pods: ends when it is asked to, or has to be killed.
-cat >"$dir/wait.c" <<-END
-	#include <signal.h>
-	#include <unistd.h>
-	static void end(int s) { (void)s; _exit(0); }
-	int main(int argc, char **argv) { if (argc == 2) return *argv[1] - '0'; if (argc == 1) signal(SIGTERM, end); for (;;) pause(); }
-END
-mkdir "$dir/image" && gcc -static -o "$dir/image/wait" "$dir/wait.c" || exit 1
-python3 - "$dir" <<-'END' || exit 1
-	import hashlib, io, json, sys, tarfile
-	directory = sys.argv[1]
-	def tar(files):
-	    out = io.BytesIO()
-	    with tarfile.open(fileobj=out, mode="w") as archive:
-	        for name, data in files.items():
-	            info = tarfile.TarInfo(name)
-	            info.size, info.mode = len(data), 0o755
-	            archive.addfile(info, io.BytesIO(data))
-	    return out.getvalue()
-	layer = tar({"wait": open(directory + "/image/wait", "rb").read()})
-	config = json.dumps({"architecture": "amd64", "os": "linux", "config": {"Cmd": ["/wait"]},
-	                     "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}).encode()
-	manifest = [{"Config": "config.json", "RepoTags": ["example.org/wait:1"], "Layers": ["layer.tar"]}]
-	manifest[0]["RepoTags"].append("example.org/alias:1")
-	manifest.append({"Config": "newer.json", "RepoTags": ["example.org/wait:2"], "Layers": ["layer.tar"]})
-	open(directory + "/image.tar", "wb").write(
-	    tar({"config.json": config, "newer.json": config + b" ", "layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}))
-END
-start_runtime() { start_containerd node 'sandbox_image = "example.org/wait:1"' 'restrict_oom_score_adj = true' 'containerd.snapshotter = "native"'; }
-start_runtime
-must in_containerd node images import --snapshotter native "$dir/image.tar"
+start_pod_runtime
 
 out=$(pod find kube-apiserver host1 2>&1)
 expect "none runs" '^none$'

@@ -1,7 +1,9 @@
 /* The internal command `upkeep`: the entry points of systemd units. */
+#include "agent/base/clients/unit.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/maintenance.h"
+#include "agent/cli/needs.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
 #include "agent/failover/nodes/service.h"
@@ -12,6 +14,8 @@
 #include "agent/lifecycle/repair/guard.h"
 #include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/machine/host/clock_floor.h"
+#include "agent/machine/host/software.h"
+#include "agent/machine/runtime/stale.h"
 #include "agent/setup/approver/service.h"
 #include "agent/setup/journal/installed.h"
 #include <errno.h>
@@ -33,6 +37,9 @@ static int run_clock(struct error *e) {
                 printf("advanced the clock by %lld s to the last known time. Check the battery of the "
                        "hardware clock\n",
                        (long long)advanced_s);
+        /* Every other node has a service that does this. */
+        if (needs_machine_role() == MACHINE_WORKER && !software_service_enabled("", UNIT_NODE_SYNC_TIMER))
+                stale_remove_once();
         return r;
 }
 

@@ -18,6 +18,7 @@
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/workers/run.h"
 #include "agent/lifecycle/recheck/service.h"
+#include "agent/machine/runtime/stale.h"
 #include "agent/setup/approver/claims.h"
 
 /* ---- approve ---- */
@@ -193,10 +194,13 @@ static int run_sync(const struct input *in, struct error *e) {
 
 static int watch_images(const struct input *in, struct error *e) {
         CLEANUP(recheck_stopp) struct recheck *recheck = NULL;
+        CLEANUP(stale_remover_stopp) struct stale_remover *remover = NULL;
         int r = recheck_start(RECHECK_WORKER, &recheck, e);
 
         (void)in;
         if (r < 0)
+                return r;
+        if ((r = stale_remover_start(&remover, e)) < 0)
                 return r;
         return node_watch("", e);
 }

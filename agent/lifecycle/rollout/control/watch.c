@@ -22,6 +22,7 @@
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/store.h"
 #include "agent/machine/host/checkpoint.h"
+#include "agent/machine/runtime/stale.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/members/self.h"
 #include "agent/state/render/file_set.h"
@@ -257,6 +258,7 @@ int watch_run(struct error *e) {
         CLEANUP(probing_done) struct probing probing = { 0 };
         CLEANUP(identity_probe_stopp) struct identity_probe *identity = NULL;
         CLEANUP(component_probe_stopp) struct component_probe *components = NULL;
+        CLEANUP(stale_remover_stopp) struct stale_remover *remover = NULL;
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         resume_operator_work();
@@ -270,6 +272,8 @@ int watch_run(struct error *e) {
                 if (!identity && (r = identity_probe_start(&identity, e)) < 0)
                         return r;
                 if (!probing.recheck && (r = recheck_start(RECHECK_MASTER, &probing.recheck, e)) < 0)
+                        return r;
+                if (!remover && (r = stale_remover_start(&remover, e)) < 0)
                         return r;
                 probe_if_due(&probing);
                 FEATURE_CALL(tick, s.own);

@@ -2,6 +2,7 @@
 #include "agent/base/config/skips.h"
 #include "agent/lifecycle/rollout/core/behind.h"
 #include "agent/machine/host/neighbors.h"
+#include "agent/machine/runtime/stale.h"
 #include "agent/machine/runtime/verify.h"
 #include "agent/setup/preflight/again.h"
 
@@ -22,6 +23,7 @@ static const struct check {
 } checks[] = {
         { "ContainerdConfig", ON_ALL | SETTLED, runtime_verify, "runtime" },
         { "ImagePull", ON_ALL | SETTLED, runtime_verify_images, "images" },
+        { "StaleContainer", ON_ALL, stale_verify, NULL },
         { "Service", ON_ALL, recheck_units, NULL },
         { "Hostname", ON_ALL | KUBELET, recheck_host_name, NULL },
         { "KubeletFiles", ON_ALL, recheck_kubelet_files, "kubelet-start" },

@@ -44,12 +44,12 @@ enum clock_reference {
 };
 extern const char *const clock_reference_words[CLOCK_REFERENCES]; /* of the JSON output and the metrics */
 
-enum clock_doubt { /* why a step to the reference could spread an error */
-                   CLOCK_DOUBT_NONE,
-                   CLOCK_DOUBT_TIME_SOURCE, /* the time server of `objector` contradicts the reference */
-                   CLOCK_DOUBT_NO_MAJORITY, /* there are three clocks or more, and no majority of them agrees
-                                             */
-                   CLOCK_DOUBTS,
+/* Why a step to the reference could spread an error. */
+enum clock_doubt {
+        CLOCK_DOUBT_NONE,
+        CLOCK_DOUBT_TIME_SOURCE, /* the time server of `objector` contradicts the reference */
+        CLOCK_DOUBT_NO_MAJORITY, /* there are three clocks or more, and no majority of them agrees */
+        CLOCK_DOUBTS,
 };
 
 struct clock_finding {

@@ -5,8 +5,8 @@
 #include "agent/cli/status/priv.h"
 #include "agent/lifecycle/features/encryption/lost_key.h"
 #include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/recheck/missing_files.h"
 #include "agent/lifecycle/recover/job.h"
-#include "agent/lifecycle/recover/missing_files.h"
 #include "agent/setup/pods/control.h"
 
 #define FILES_ADVICE "Run `triarch recover` here. It restores only the missing files, and keeps the etcd data"

@@ -2,7 +2,7 @@
 #ifndef AGENT_RECOVER_FILES_PRIV_H
 #define AGENT_RECOVER_FILES_PRIV_H
 
-#include "agent/lifecycle/recover/missing_files.h"
+#include "agent/lifecycle/recheck/missing_files.h"
 #include "agent/lifecycle/recover/priv.h"
 
 struct files_plan {

@@ -1,4 +1,4 @@
-#include "agent/lifecycle/recover/missing_files.h"
+#include "agent/lifecycle/recheck/missing_files.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/skips.h"
 #include "agent/lifecycle/certs/leaves.h"

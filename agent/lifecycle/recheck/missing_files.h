@@ -1,7 +1,7 @@
 /* The files that a master needs in order to start, and lacks. `triarch status` and `triarch recover` ask the
  * same function, so the advice and the command agree. Changes nothing. */
-#ifndef AGENT_RECOVER_MISSING_FILES_H
-#define AGENT_RECOVER_MISSING_FILES_H
+#ifndef AGENT_RECHECK_MISSING_FILES_H
+#define AGENT_RECHECK_MISSING_FILES_H
 
 #include "agent/base/config/settings.h"
 

@@ -40,7 +40,8 @@ static int render(const struct pki_params *p, const struct pki_pair *ca, struct 
                                      ret);
 }
 
-int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_ends, struct pki_error *e) {
+static int issue_as(const struct pki_params *p, const char *row, char **ret, time_t *ret_ends,
+                    struct pki_error *e) {
         struct pki_params running = *p;
         const struct pki_run run = { .p = &running, .agent_gid = (gid_t)-1 };
         CLEANUP(pki_item_done) struct pki_item ca = { 0 }, admin = { 0 };
@@ -48,7 +49,7 @@ int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_end
 
         running.in_use = true;
         if ((r = pki_ca_load(&run, PKI_CLUSTER_CA, &ca, e)) < 0 ||
-            (r = pki_item_init(&run, pki_row_find("admin"), &admin, e)) < 0 ||
+            (r = pki_item_init(&run, pki_row_find(row), &admin, e)) < 0 ||
             (r = pki_conf_server(&run, &admin, e)) < 0)
                 return r;
         if (!ca.pair.key)
@@ -64,4 +65,23 @@ int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_end
         *ret_ends =
                 end_of(admin.pair.crt) < end_of(ca.pair.crt) ? end_of(admin.pair.crt) : end_of(ca.pair.crt);
         return 0;
+}
+
+int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_ends, struct pki_error *e) {
+        return issue_as(p, "admin", ret, ret_ends, e);
+}
+
+int pki_super_admin_issue(const struct pki_params *p, struct pki_kubeconfig *ret, struct pki_error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        struct pki_params brief = *p;
+        char why[200];
+        time_t ends;
+        int r;
+
+        *ret = (struct pki_kubeconfig){};
+        brief.leaf_s = 3600;
+        if ((r = issue_as(&brief, "super-admin", &text, &ends, e)) < 0)
+                return r;
+        r = pki_kubeconfig_parse(text, strlen(text), ret, why);
+        return r < 0 ? pki_fail_errno(e, r, NULL, "build a kubeconfig") : 0;
 }

@@ -28,6 +28,7 @@ struct phase_ctx {
         bool skip_token;             /* show-join-command creates no token */
         bool needs_no_address;       /* phase_needs_no_address(): the node IP need not be known */
         bool one_phase;              /* one phase, possibly for another machine (certificates) */
+        bool binds_admins;           /* the operator asks for the permissions of admin.conf, if it has none */
         bool guess;                  /* not for this machine: ignore its addresses (config validate) */
         /* `kubeadm upgrade` has run on this machine since init. Existing files are kept, and missing files
          * are created (agent/state/render/live_config.h). */

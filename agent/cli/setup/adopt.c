@@ -67,6 +67,7 @@ static int print_config(const struct adopt *a, struct error *e) {
 static void allow_kubelet_access(struct adopt *a) {
         struct error why = { 0 };
 
+        a->ctx.binds_admins = true; /* an old admin.conf needs no binding, but a renewed one does */
         if (phase_kubelet_access(&a->ctx, "adopt", &why) < 0)
                 clean_line(stderr,
                            "triarch: warning: failed to create the ClusterRoleBinding "

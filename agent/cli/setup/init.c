@@ -211,6 +211,10 @@ static bool needs_no_address(const struct init *in, const struct phase *p, const
                      (p->installs && !root_has(in->common.root, TRIARCH_CONFIG_FILE)));
 }
 
+static bool binds_admins(const struct phase *p, const char *sub) {
+        return !strcmp(p->name, "upload-config") && phase_selects(sub, "kubeadm");
+}
+
 static bool installs(const struct config *c, const struct phase *only) {
         return only ? only->installs : phase_will_run(c, "install");
 }
@@ -282,6 +286,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                    .bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL,
                                    .needs_no_address = needs_no_address(in, p, sub),
                                    .one_phase = p != NULL,
+                                   .binds_admins = !p || binds_admins(p, sub),
                                    .skip_token = in->skip_token,
                                    .verbose = in->common.verbose };
         if (!is_offline_root(ctx->root)) {

@@ -5,6 +5,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
+#include "pki/admin.h"
 #include <errno.h>
 
 #define SUPER_ADMIN "/etc/kubernetes/super-admin.conf"
@@ -43,9 +44,44 @@ static int create_missing(struct phase_ctx *ctx, const char *phase, struct kube 
         return phase_kube_put(ctx, phase, k, &t, e);
 }
 
-/* Creates the binding for admin.conf. `super` must be a client that needs no binding itself. */
-static int bind_admins(struct phase_ctx *ctx, struct kube *super, struct error *e) {
-        return create_missing(ctx, "upload-config", super, "cluster-admins", e);
+/* Opens a client that needs no binding. Only the first master has super-admin.conf, so the others issue a
+ * certificate, which stays in memory. Returns -ENOENT if this master can do neither. */
+static int open_as_super_admin(const struct phase_ctx *ctx, struct kube **ret, struct error *e) {
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig issued = {};
+        char server[CONFIG_URL_SIZE];
+        struct pki_error why = {};
+        struct pki_params p;
+        int r;
+
+        if (root_has(ctx->root, SUPER_ADMIN))
+                return open_as(ctx, SUPER_ADMIN, ret, e);
+        if (render_external_ca(ctx, "ca"))
+                return -ENOENT;
+        if ((r = render_pki_params(ctx, &p, e)) < 0)
+                return r;
+        if (pki_super_admin_issue(&p, &issued, &why) < 0)
+                return error_from_pki(e, EXIT_FAILED, &why);
+        return kube_new(&(struct kube_identity){ .server = config_api_url(ctx->config, server),
+                                                 .ca_pem = issued.ca_pem,
+                                                 .crt_pem = issued.crt_pem,
+                                                 .key_pem = issued.key_pem },
+                        ret, e);
+}
+
+/* Creates the binding for admin.conf. An API server restores its role too, but only when it starts. */
+static int bind_admins(struct phase_ctx *ctx, struct kube *k, struct error *e) {
+        static const char role[] = "apiVersion: rbac.authorization.k8s.io/v1\n"
+                                   "kind: ClusterRole\n"
+                                   "metadata: {name: cluster-admin}\n"
+                                   "rules:\n"
+                                   "- {apiGroups: ['*'], resources: ['*'], verbs: ['*']}\n"
+                                   "- {nonResourceURLs: ['*'], verbs: ['*']}\n";
+        const int r = create_missing(ctx, "upload-config", k, "cluster-admins", e);
+
+        if (r < 0)
+                return r;
+        return phase_kube_put(ctx, "upload-config", k,
+                              &(struct kube_text){ "cluster-admin", role, sizeof role - 1, KUBE_ONCE }, e);
 }
 
 static int wait_for_access(struct kube *admin, struct error *e) {
@@ -55,25 +91,45 @@ static int wait_for_access(struct kube *admin, struct error *e) {
         do
                 r = kube_get(admin, &admins, NULL, e);
         while (r == -EPERM && wait_more(&w));
-        return r;
+        return r == -ENOENT ? 0 : r;
 }
 
-static int grant_admin_access(struct phase_ctx *ctx, struct kube *admin, struct error *e) {
-        CLEANUP(kube_freep) struct kube *super = NULL;
-        int r = open_as(ctx, SUPER_ADMIN, &super, e);
+static int explain_refusal(bool has_super, struct error *e) {
+        if (has_super)
+                error_set(e, EXIT_FAILED,
+                          "%s has no permissions in the cluster, although the ClusterRoleBinding %s exists. "
+                          "Check that it binds the group %s to an unchanged ClusterRole cluster-admin",
+                          KUBE_ADMIN_CONF, admins.name, admins.name);
+        else
+                error_set(e, EXIT_FAILED,
+                          "%s has no permissions in the cluster, and this master has neither the CA key nor "
+                          "%s. Run `triarch init phase upload-config kubeadm` on a master that has one of "
+                          "them, or have your CA issue that kubeconfig for O=system:masters",
+                          KUBE_ADMIN_CONF, SUPER_ADMIN);
+        return -EPERM;
+}
 
-        if (r == 0)
-                r = bind_admins(ctx, super, e);
+/* Gets access for *admin, which the API server has refused, or replaces it with a client that has access. */
+static int get_access(struct phase_ctx *ctx, struct kube **admin, struct error *e) {
+        CLEANUP(kube_freep) struct kube *super = NULL;
+        int r = open_as_super_admin(ctx, &super, e);
+
         if (r < 0 && r != -ENOENT)
                 return r;
-        r = wait_for_access(admin, e); /* without super-admin.conf, the first master creates it */
-        if (r == -EPERM || r == -ENOENT)
-                error_set(e, EXIT_FAILED,
-                          "%s has no permissions in the cluster: ClusterRoleBinding %s is missing, and "
-                          "creating it requires %s, which does not exist. Run `triarch init phase "
-                          "upload-config kubeadm` on the first master",
-                          KUBE_ADMIN_CONF, admins.name, SUPER_ADMIN);
-        return r;
+        if (super)
+                r = ctx->binds_admins ? bind_admins(ctx, super, e) : kube_get(super, &admins, NULL, e);
+        if (r < 0 && r != -ENOENT)
+                return r;
+        /* The operator may have deleted the binding to revoke a copy of admin.conf. */
+        const bool is_revoked = super && !ctx->binds_admins && r == -ENOENT;
+
+        if (!is_revoked && (r = wait_for_access(*admin, e)) != -EPERM)
+                return r;
+        if (!super || ctx->binds_admins)
+                return explain_refusal(super, e);
+        kube_free(*admin);
+        *admin = TAKE_PTR(super);
+        return 0;
 }
 
 int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e) {
@@ -86,9 +142,9 @@ int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e) {
         if ((r = open_as(ctx, KUBE_ADMIN_CONF, &admin, e)) < 0)
                 return r;
         if ((r = kube_get(admin, &admins, NULL, e)) == -EPERM)
-                r = grant_admin_access(ctx, admin, e);
+                r = get_access(ctx, &admin, e);
         else if (r == -ENOENT)
-                r = bind_admins(ctx, admin, e);
+                r = ctx->binds_admins ? create_missing(ctx, "upload-config", admin, "cluster-admins", e) : 0;
         if (r < 0)
                 return r;
         *ret = TAKE_PTR(admin);

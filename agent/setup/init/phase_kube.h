@@ -12,8 +12,9 @@
 bool phase_kube_absent(const struct phase_ctx *ctx);
 
 /* Opens a client with admin.conf to the local API server, because the VIP may not be up yet. Its
- * permissions come from kubeadm's binding of the group kubeadm:cluster-admins, which is created with
- * super-admin.conf if it is missing. In a dry run *ret is NULL and no request is sent. */
+ * permissions come from kubeadm's binding of the group kubeadm:cluster-admins. If that is missing, it is
+ * created only with ctx->binds_admins; otherwise the client has the identity of super-admin.conf. In a dry
+ * run *ret is NULL and no request is sent. */
 int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e);
 
 /* Applies objects to the cluster and reports each: "[upload-config] made ConfigMap

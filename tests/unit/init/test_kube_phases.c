@@ -21,10 +21,11 @@
 #define CRB   "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
 #define ADMIN "kubernetes-admin GET " CRB "/kubeadm:cluster-admins - \n"
 
-static int open_kube(void *state, struct kube_server *s, const char *const *replies, struct error *e) {
+static int open_kube(void *state, bool binds, struct kube_server *s, const char *const *replies,
+                     struct error *e) {
         char address[] = "127.0.0.1";
         struct config c = { .advertise_address = address };
-        struct phase_ctx ctx = { .config = &c, .root = state };
+        struct phase_ctx ctx = { .config = &c, .root = state, .binds_admins = binds };
         struct kube *k = NULL;
         int r;
 
@@ -39,15 +40,27 @@ static int open_kube(void *state, struct kube_server *s, const char *const *repl
 
 /* The binding is made with super-admin.conf, once; then admin.conf's rights are waited for. */
 static void test_rights_are_given(void **state) {
-        const char *const replies[] = { FORBIDDEN, NOT_FOUND, CREATED, FORBIDDEN, FORBIDDEN, FOUND, NULL };
+        const char *const replies[] = { FORBIDDEN, NOT_FOUND, CREATED, FOUND,
+                                        FORBIDDEN, FORBIDDEN, FOUND,   NULL };
         struct kube_server s;
         struct error e = { 0 };
 
         server_make_pki(*state);
-        assert_int_equal(open_kube(*state, &s, replies, &e), 0);
+        assert_int_equal(open_kube(*state, true, &s, replies, &e), 0);
         assert_memory_equal(s.asked, ADMIN "kubernetes-super-admin GET " CRB, strlen(ADMIN) + 27);
         assert_non_null(strstr(s.asked, "kubernetes-super-admin POST " CRB "?fieldManager=triarch"));
         assert_string_equal(s.asked + strlen(s.asked) - 3 * strlen(ADMIN), ADMIN ADMIN ADMIN);
+}
+
+static void test_a_deleted_binding_returns_only_on_request(void **state) {
+        struct kube_server s;
+        struct error e = { 0 };
+
+        server_make_pki(*state);
+        assert_int_equal(open_kube(*state, false, &s, (const char *[]){ FORBIDDEN, NOT_FOUND, NULL }, &e), 0);
+        assert_null(strstr(s.asked, "POST"));
+        assert_int_equal(open_kube(*state, false, &s, (const char *[]){ NOT_FOUND, NULL }, &e), 0);
+        assert_string_equal(s.asked, ADMIN);
 }
 
 static void test_rights_that_are_there_are_used(void **state) {
@@ -56,7 +69,7 @@ static void test_rights_that_are_there_are_used(void **state) {
         struct error e = { 0 };
 
         server_make_pki(*state);
-        assert_int_equal(open_kube(*state, &s, replies, &e), 0);
+        assert_int_equal(open_kube(*state, true, &s, replies, &e), 0);
         assert_string_equal(s.asked, ADMIN);
 }
 
@@ -272,11 +285,17 @@ static void test_no_token_unasked(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_rights_are_given),  tmp_test(test_rights_that_are_there_are_used),
-                tmp_test(test_token_put),         tmp_test(test_node_is_waited_for),
-                tmp_test(test_no_node_comes),     tmp_test(test_dry_run),
-                tmp_test(test_no_token_unasked),  tmp_test(test_taints_of_the_configuration),
-                tmp_test(test_socket_annotation), tmp_test(test_worker_is_marked),
+                tmp_test(test_rights_are_given),
+                tmp_test(test_rights_that_are_there_are_used),
+                tmp_test(test_a_deleted_binding_returns_only_on_request),
+                tmp_test(test_token_put),
+                tmp_test(test_node_is_waited_for),
+                tmp_test(test_no_node_comes),
+                tmp_test(test_dry_run),
+                tmp_test(test_no_token_unasked),
+                tmp_test(test_taints_of_the_configuration),
+                tmp_test(test_socket_annotation),
+                tmp_test(test_worker_is_marked),
         };
 
         signal(SIGPIPE, SIG_IGN);

@@ -113,6 +113,23 @@ static int reconcile_objects(struct kube *k, const char *yaml, bool wanted, stru
         return r;
 }
 
+int loss_account_restore(struct kube *admin, enum loss_access access, struct error *e) {
+        int r = 0;
+
+        for (size_t level = 0; level <= access && r == 0; level++)
+                r = reconcile_objects(admin, objects[level], true, e);
+        return r;
+}
+
+int loss_objects(json_t **ret, struct error *e) {
+        CLEANUP(freep) char *all = NULL;
+
+        if (asprintf(&all, "%s%s%s%s", objects[LOSS_ACCESS_WATCH], objects[LOSS_ACCESS_REPORT],
+                     objects[LOSS_ACCESS_ACT], probe_objects) < 0)
+                return error_memory(e);
+        return kube_objects_parse(all, strlen(all), LOSS_OBJECT, ret, e);
+}
+
 int loss_probe_prepare(struct kube *admin, struct error *e) {
         return reconcile_objects(admin, probe_objects, true, e);
 }

@@ -255,6 +255,17 @@ static void prepare_probe(struct service *s) {
                 monitor_log(m, "failed to let the agents read the Lease " READS_LEASE ": %s", e.message);
 }
 
+/* Some deleted objects would otherwise be noticed only in a failover. The next attempt repeats a failure. */
+static void restore_objects(struct service *s) {
+        struct error unused;
+
+        if (!s->watch || !s->has_quorum || s->monitor.config->witness)
+                return;
+        kube_limits(s->monitor.admin, CHECK_MS, 0);
+        if (loss_account_restore(s->monitor.admin, s->monitor.access, &unused) == 0)
+                (void)loss_probe_prepare(s->monitor.admin, &unused);
+}
+
 static void inform_workers(struct service *s) {
         struct monitor *m = &s->monitor;
         struct error e;
@@ -310,6 +321,8 @@ static void run_round(struct service *s) {
         spread_dns(s);
         prepare_probe(s);
         inform_workers(s);
+        if (s->round % RELOAD_ROUNDS == RELOAD_ROUNDS / 2)
+                restore_objects(s);
         if (s->round % (s->has_quorum && !is_detour(s) ? RELOAD_ROUNDS : RECHECK_ROUNDS) == 0)
                 check_connection(s);
 }

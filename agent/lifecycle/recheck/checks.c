@@ -22,7 +22,10 @@ static const struct check {
 } checks[] = {
         { "ContainerdConfig", ON_ALL | SETTLED, runtime_verify, "runtime" },
         { "ImagePull", ON_ALL | SETTLED, runtime_verify_images, "images" },
+        { "LostFiles", ON_ALL, recheck_lost_files, NULL },
         { "Service", ON_ALL, recheck_units, NULL },
+        { "Service", ON_MASTER | ON_WITNESS, recheck_running_units, NULL },
+        { "UnitFiles", ON_ALL, recheck_unit_files, NULL },
         { "Hostname", ON_ALL | KUBELET, recheck_host_name, NULL },
         { "KubeletFiles", ON_ALL, recheck_kubelet_files, "kubelet-start" },
         { "FileRequired", ON_MASTER | ON_WITNESS | SETTLED, recheck_master_files, NULL },

@@ -9,6 +9,8 @@
 #include "agent/base/config/context.h"
 #include "agent/lifecycle/recheck/reserve.h"
 
+#define CHECK_STATIC_POD "StaticPod" /* a missing manifest */
+
 struct recheck_cluster {
         bool in_rollout;
         json_t *current;                 /* the current generation; NULL: unknown, or on a worker */
@@ -25,6 +27,14 @@ void recheck_units(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_host_name(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_kubelet_files(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out);
+
+/* Those of lost_files.c and own_units.c. */
+void recheck_lost_files(const struct phase_ctx *ctx, struct node_findings *out);
+bool recheck_reports_as_lost(const struct phase_ctx *ctx, const char *file);
+void recheck_unit_files(const struct phase_ctx *ctx, struct node_findings *out);
+/* Adds a finding if the service that runs the checks is stopped. For a command whose request has failed. */
+void recheck_watcher(const char *node, struct node_findings *out);
+void recheck_running_units(const struct phase_ctx *ctx, struct node_findings *out);
 
 /* Those of files.c, snapshots.c, share.c and traffic.c. */
 void recheck_manifests(const struct phase_ctx *ctx, struct node_findings *out);

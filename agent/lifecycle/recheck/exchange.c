@@ -32,6 +32,7 @@ void findings_exchange_done(struct findings_exchange *x) {
         node_findings_done(&x->others);
         node_findings_done(&x->releases);
         node_findings_done(&x->from_api);
+        deleted_done(&x->deleted);
         silence_done(&x->silence);
         free(x->published);
         free(x->stored);
@@ -58,20 +59,29 @@ void findings_exchange_stamp(struct findings_exchange *x) {
         x->checked_us = monotonic_us();
 }
 
-/* Renders this node's findings, `more` unless it is NULL, and the stamp unless valid_s is 0. The result is
- * malloc'ed. */
-static char *render(const struct findings_exchange *x, const struct node_findings *more, int64_t valid_s) {
-        CLEANUP(jread_decref)
-        json_t *list = node_findings_json(&x->own), *rest = more ? node_findings_json(more) : NULL;
-        CLEANUP(jread_decref) json_t *from_api = node_findings_json(&x->from_api);
+static void append(json_t *list, const struct node_findings *findings) {
+        CLEANUP(jread_decref) json_t *more = node_findings_json(findings);
+
+        json_array_extend(list, more);
+}
+
+enum scope { THIS_NODE, WHOLE_CLUSTER };
+
+/* Renders the findings, and the stamp unless valid_s is 0. The result is malloc'ed. */
+static char *render(const struct findings_exchange *x, enum scope scope, int64_t valid_s) {
+        CLEANUP(jread_decref) json_t *list = node_findings_json(&x->own);
         struct node_stamp stamp = { .worker = x->worker,
                                     .checked_s = x->checked_s,
                                     .uptime_s = x->checked_us / 1000000,
                                     .valid_s = valid_s };
 
         memcpy(stamp.node, x->node, sizeof stamp.node);
-        json_array_extend(list, from_api);
-        json_array_extend(list, rest);
+        append(list, &x->from_api);
+        append(list, &x->deleted.own);
+        if (scope == WHOLE_CLUSTER) {
+                append(list, &x->deleted.cluster);
+                append(list, &x->others);
+        }
         if (valid_s && *x->node)
                 json_array_append_new(list, node_stamp_json(&stamp));
         return json_dumps(list, JSON_COMPACT);
@@ -87,7 +97,7 @@ static bool replace(char **text, char *now) {
 }
 
 void findings_exchange_store(struct findings_exchange *x) {
-        if ((x->worker && !*x->node) || !replace(&x->stored, render(x, &x->others, FILE_VALID_S)))
+        if ((x->worker && !*x->node) || !replace(&x->stored, render(x, WHOLE_CLUSTER, FILE_VALID_S)))
                 return;
         if (x->worker) /* not the service's own directory, so that the stamp outlasts it */
                 (void)mkdir(NODE_FINDINGS_DIR, 0755);
@@ -112,12 +122,15 @@ static struct kube *local_client(struct findings_exchange *x, const struct confi
 
 /* ---- this node's findings ---- */
 
-void findings_exchange_check_api(struct findings_exchange *x, const struct config *master) {
+void findings_exchange_check_api(struct findings_exchange *x, const struct config *master, bool in_rollout) {
         CLEANUP(node_findings_done) struct node_findings now = { .node = x->node };
         struct kube *k = x->genuine && master && !master->witness ? local_client(x, master) : NULL;
         struct error e;
 
-        if (!k || recheck_recovery(k, &x->from_api, &now, &e) < 0)
+        if (!k)
+                return;
+        deleted_update(&x->deleted, k, master, in_rollout);
+        if (recheck_recovery(k, &x->from_api, &now, &e) < 0)
                 return;
         node_findings_done(&x->from_api);
         for (size_t i = 0; i < now.n; i++)
@@ -136,7 +149,7 @@ static int64_t renew_s(const struct findings_exchange *x) {
 
 static bool put(const struct findings_exchange *x, struct kube *k) {
         const struct kube_ref ref = { "v1", "Node", NULL, x->node };
-        CLEANUP(freep) char *text = render(x, NULL, RENEWALS_MISSED * renew_s(x));
+        CLEANUP(freep) char *text = render(x, THIS_NODE, RENEWALS_MISSED * renew_s(x));
         CLEANUP(jread_decref) json_t *patch = text ? node_findings_patch(text) : NULL;
         struct error e;
 
@@ -157,7 +170,7 @@ void findings_exchange_publish(struct findings_exchange *x, const struct config 
 
         if (!x->genuine)
                 return;
-        changed = replace(&x->published, render(x, NULL, 0));
+        changed = replace(&x->published, render(x, THIS_NODE, 0));
         if (!changed && monotonic_us() < x->publish_us)
                 return;
         done = put(x, local_client(x, master));

@@ -7,6 +7,7 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/lifecycle/recheck/deleted.h"
 #include "agent/lifecycle/recheck/lease_clocks.h"
 #include "agent/lifecycle/recheck/reserve.h"
 #include "agent/lifecycle/recheck/silence.h"
@@ -16,7 +17,8 @@ struct findings_exchange { /* starts as zeros, except `worker`; all pointers are
         char node[NODE_NAME_SIZE]; /* "" before the first round */
         bool genuine;              /* a clone must not speak for the original */
         struct node_findings own, others;
-        struct node_findings from_api;   /* also its own, from the last round in which the API answered */
+        struct node_findings from_api; /* also its own, from the last round in which the API answered */
+        struct deleted deleted;
         enum node_scheduling scheduling; /* of this node, if it lacks a memory reserve */
         char *published, *stored;        /* the last texts for the Node and for the file */
         int64_t publish_us;              /* when the stamp on the Node is renewed */
@@ -37,8 +39,8 @@ void findings_exchange_done(struct findings_exchange *x);
 void findings_exchange_begin(struct findings_exchange *x, const struct config *c);
 /* Records that a round has ended. */
 void findings_exchange_stamp(struct findings_exchange *x);
-/* Updates `from_api` on a master. */
-void findings_exchange_check_api(struct findings_exchange *x, const struct config *master);
+/* Updates `from_api` and `deleted` on a master. */
+void findings_exchange_check_api(struct findings_exchange *x, const struct config *master, bool in_rollout);
 /* Writes NODE_FINDINGS_FILE. */
 void findings_exchange_store(struct findings_exchange *x);
 /* Puts `own` on this node's Node. `master` is NULL on a worker. */

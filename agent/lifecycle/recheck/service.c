@@ -29,6 +29,7 @@ struct recheck {
         /* Only the thread uses the rest. */
         struct config *config; /* a master's last valid one */
         struct findings_exchange exchange;
+        bool in_rollout;               /* in the last round */
         int64_t check_us, exchange_us; /* when each is due */
 };
 
@@ -57,6 +58,7 @@ static int check_node(struct phase_ctx *ctx, void *userdata, struct error *e) {
                                             r->exchange.scheduling };
         pthread_mutex_unlock(&r->mutex);
         cluster.in_rollout |= !ctx->worker && checkpoint_exists(""); /* etcd may not have answered yet */
+        r->in_rollout = cluster.in_rollout;
         findings_exchange_begin(&r->exchange, ctx->config);
         recheck_run(ctx, &cluster, &r->exchange.own);
         findings_exchange_stamp(&r->exchange);
@@ -97,7 +99,7 @@ static void check(struct recheck *r, bool last_round) {
         /* Only now, so that a slow API server does not hold back the other findings. */
         if (k < 0 || last_round)
                 return;
-        findings_exchange_check_api(&r->exchange, r->config);
+        findings_exchange_check_api(&r->exchange, r->config, r->in_rollout);
         findings_exchange_store(&r->exchange);
 }
 

@@ -64,6 +64,16 @@ static bool is_overdue(const char *root) {
         return was_master_at(root, now - SUMMARY_SNAPSHOT_LATE_S);
 }
 
+static bool has_none(const char *root) {
+        char dir[PATH_MAX];
+        CLEANUP(snapshot_list_done) struct snapshot_list l = {};
+        struct error unused;
+
+        if (is_turned_off(root) || root_path(dir, root, TRIARCH_SNAPSHOT_DIR) < 0)
+                return false;
+        return snapshot_store_list(&(struct snapshot_store){ .dir = dir }, &l, &unused) != -EACCES && !l.n;
+}
+
 void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
         CLEANUP(jread_decref) json_t *verdicts = snapshot_verdicts_load(ctx->root);
         const struct snapshot_recorded verdict = snapshot_verdicts_last(verdicts);
@@ -83,6 +93,9 @@ void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
         else if (is_overdue(ctx->root))
                 node_findings_add(out, "no snapshot was taken for two days, so recent data cannot be "
                                        "restored. See `journalctl -u triarch-snapshot`");
+        else if (verdict.known && has_none(ctx->root))
+                node_findings_add(out, "the snapshots in " TRIARCH_SNAPSHOT_DIR
+                                       " are missing, so this master cannot restore its data or files");
         else
                 return;
         advise_retry(ctx->root, out);

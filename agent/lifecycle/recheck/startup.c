@@ -182,12 +182,25 @@ static void check_credential(const struct phase_ctx *ctx, const char *program, c
         char leaf[64];
         const bool renewable = find_leaf(ctx->config, file, leaf);
 
-        if (!is_lost(ctx->root, file))
+        if (!is_lost(ctx->root, file) || recheck_reports_as_lost(ctx, file))
                 return;
         node_findings_add(out, "%s is missing or empty, so %s fails at its next start%s", file, program,
                           renewable ? "" : ". Restore the file, or replace this master");
         if (renewable)
                 advise_creating(ctx->root, file, "certs", leaf, out);
+}
+
+/* triarch-reconcile.service restores the cluster's key from etcd within a minute. */
+static void check_vip_key(const struct phase_ctx *ctx, const char *file, struct node_findings *out) {
+        if (!config_by_majority(ctx->config) || strcmp(file, TRIARCH_VIP_KEY) != 0 ||
+            root_has_entry(ctx->root, file)) {
+                check_credential(ctx, "the agent", file, out);
+                return;
+        }
+        if (!is_lost(ctx->root, file))
+                return;
+        node_findings_add(out, "%s is missing, so the agent fails at its next start", file);
+        node_findings_remedy(out, "triarch reconcile");
 }
 
 /* named_files.h leaves out the files that triarch creates. */
@@ -213,7 +226,7 @@ void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out
                 check_credentials(ctx, tmpl_pod(i), out);
         check_credential(ctx, "the kubelet", KUBE_KUBELET_CONF, out);
         if (vip && vip->transport == VIP_TRANSPORT_SEALED && vip->key_file)
-                check_credential(ctx, "the agent", vip->key_file, out);
+                check_vip_key(ctx, vip->key_file, out);
         named_files_add_running(&files);
         out->check = name;
         for (size_t i = 0; i < files.n; i++) {

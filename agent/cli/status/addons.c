@@ -3,7 +3,9 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/status/priv.h"
+#include "agent/lifecycle/recheck/deleted.h"
 #include "agent/state/manifests/apply.h"
+#include <errno.h>
 
 enum { CALL_MS = 2000 };
 
@@ -84,17 +86,53 @@ static void add_manifests(struct kube *k, const struct config *c, struct status_
         add(addons, &h)->manifests = true;
 }
 
+static bool is_listed(const struct status_addons *addons, const char *name) {
+        for (size_t i = 0; i < addons->n; i++)
+                if (!strcmp(addons->v[i].health.name, name))
+                        return true;
+        return false;
+}
+
+/* Deleting an add-on that fails must not make the cluster healthy. Leaves room for the manifests. */
+static void add_deleted(struct kube *k, const struct config *c, struct status_addons *addons) {
+        static const struct {
+                const char *name, *group;
+        } built_in[] = { { "kube-proxy", "kube-proxy" }, { "flannel", "flannel" }, { "CoreDNS", "coredns" } };
+
+        for (size_t i = 0; i < ARRAY_SIZE(built_in) && addons->n < ADDONS_MAX; i++) {
+                struct addon_health h = { .state = ADDON_FAILING };
+
+                if (is_listed(addons, built_in[i].name))
+                        continue;
+                const struct fact workload = deleted_addon(k, c, built_in[i].group);
+
+                if (workload.state != FACT_BAD)
+                        continue;
+                snprintf(h.name, sizeof h.name, "%s", built_in[i].name);
+                snprintf(h.cause, sizeof h.cause, "%s", workload.reason);
+                add(addons, &h);
+        }
+}
+
 void status_addons_collect(const struct config *c, struct status_addons *ret) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_URL_SIZE];
         struct addon_healths all;
         struct error e;
+        int r;
 
-        if (kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
+        if (kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0) {
+                ret->access = fact_unknown(geteuid() == 0 ? FACT_FAILED : FACT_UNPRIVILEGED, "%s", e.message);
                 return;
+        }
         kube_limits(k, CALL_MS, 0);
-        if (addon_health_read(&(struct addon_query){ k, "", c->node_name, time(NULL) }, &all, &e) < 0)
+        r = addon_health_read(&(struct addon_query){ k, "", c->node_name, time(NULL) }, &all, &e);
+        if (r < 0) {
+                ret->access =
+                        r == -EPERM ? deleted_admin_access(k, c) : fact_unknown(FACT_FAILED, "%s", e.message);
                 return;
+        }
+        ret->access = fact_good();
         ret->known = true;
         for (size_t i = 0; i < all.n; i++) {
                 struct status_addon *a = add(ret, &all.v[i]);
@@ -102,6 +140,7 @@ void status_addons_collect(const struct config *c, struct status_addons *ret) {
                 if (!strcmp(a->health.name, "flannel"))
                         count_ignored_policies(k, a);
         }
+        add_deleted(k, c, ret);
         if (c->manifests.n || c->bundle.manifests)
                 add_manifests(k, c, ret);
 }
@@ -109,6 +148,8 @@ void status_addons_collect(const struct config *c, struct status_addons *ret) {
 const char *status_addons_warning(const struct status_addons *addons) {
         size_t failing = 0;
 
+        if (addons->access.state == FACT_BAD)
+                return "admin.conf has no permissions";
         for (size_t i = 0; i < addons->n; i++)
                 failing += addons->v[i].health.state == ADDON_FAILING;
         return failing > 1 ? "add-ons are failing" : failing ? "an add-on is failing" : NULL;
@@ -125,6 +166,8 @@ size_t status_addons_ignored_policies(const struct status_addons *addons) {
 void status_addons_text(FILE *f, const struct status_addons *addons, bool always) {
         const size_t ignored = status_addons_ignored_policies(addons);
 
+        if (addons->access.state == FACT_BAD)
+                clean_line(f, "add-on   unknown: %s", addons->access.reason);
         for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++) {
                 const struct addon_health *h = &a->health;
 

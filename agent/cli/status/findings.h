@@ -4,6 +4,7 @@
 #define AGENT_CLI_STATUS_FINDINGS_H
 
 #include "agent/base/clients/etcd.h"
+#include "agent/base/common/fact.h"
 #include "agent/base/common/node_findings.h"
 #include "agent/cli/change/summary.h"
 #include "agent/cli/status/certs.h"
@@ -90,6 +91,7 @@ struct status_addon {
 };
 struct status_addons {
         bool known;
+        struct fact access; /* of admin.conf to the API; bad if it is refused */
         struct status_addon v[ADDONS_MAX + 1];
         size_t n;
 };

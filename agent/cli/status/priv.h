@@ -59,6 +59,9 @@ void status_lost_key_collect(const struct config *c,
 bool status_check_fails(const struct status_report *r, const char *name);
 void status_pods_collect(const struct status_report *r, struct status_pods *ret);
 
+/* lost_manifest.c */
+void status_lost_manifest_explain(struct status *s); /* needs the nodes' findings */
+
 /* addons.c */
 void status_addons_collect(const struct config *c, struct status_addons *ret);
 const char *status_addons_warning(const struct status_addons *addons);

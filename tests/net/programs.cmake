@@ -94,3 +94,7 @@ target_link_libraries(readers PRIVATE triarch-agent-cli)
 # The records that the releases have stored, through their readers and writers.
 add_executable(records net/records.c)
 target_link_libraries(records PRIVATE triarch-agent-cli)
+
+# What triarch creates, from its own tables.
+add_executable(inventory net/inventory.c)
+target_link_libraries(inventory PRIVATE triarch-agent-cli)

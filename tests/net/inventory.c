@@ -1,0 +1,72 @@
+/* Prints what triarch creates on a master, from its own tables. tests/removals.py removes each entry in turn.
+ *
+ * inventory CONFIG      one line each: "file PATH", "unit NAME", or "object KIND NAMESPACE|- NAME"
+ */
+#include "agent/base/clients/unit_table.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/node_findings.h"
+#include "agent/base/common/paths.h"
+#include "agent/failover/nodes/account.h"
+#include "agent/lifecycle/certs/leaves.h"
+#include "agent/state/render/object_list.h"
+#include "pki/kubelet.h"
+#include "pki/table.h"
+#include "templates/render.h"
+
+static void print_object(struct kube_ref ref) {
+        printf("object %s %s %s\n", ref.kind, ref.namespace && *ref.namespace ? ref.namespace : "-",
+               ref.name);
+}
+
+static void print_files(const struct config *c) {
+        const struct pki_params p = leaves_params("", c);
+        static const char *const own[] = {
+                TRIARCH_CONFIG_FILE, TRIARCH_MEMBERS_FILE, TRIARCH_MEMBER_ID,        TRIARCH_MASTER_ID,
+                TRIARCH_CLUSTER_UID, TRIARCH_VIP_KEY,      TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_SNAPSHOT_DIR,
+                TRIARCH_SOCKET,      (NODE_FINDINGS_FILE), (PKI_KUBELET_CURRENT),    (KUBE_ETCD_DIR "/member")
+        };
+        char path[PATH_MAX];
+
+        for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+                printf("file %s\n", own[i]);
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
+                if (pki_row_path(row, &p, pki_row_crt(row), path) == 0)
+                        printf("file %s\n", path);
+                if (row->dir != PKI_KUBE_DIR && pki_row_path(row, &p, pki_row_key(row), path) == 0)
+                        printf("file %s\n", path);
+        }
+        for (size_t i = 0; tmpl_pod(i); i++)
+                printf("file %s\n", tmpl_path(tmpl_pod(i), NULL));
+        for (size_t i = 0; tmpl_kubelet_file(i); i++)
+                printf("file %s\n", tmpl_path(tmpl_kubelet_file(i), NULL));
+}
+
+static int print_objects(struct error *e) {
+        CLEANUP(jread_decref) json_t *own = NULL;
+        const struct object_group admins = { .name = "cluster-admins" };
+        struct listed_object o;
+        struct kube_ref ref;
+        int r = loss_objects(&own, e);
+
+        for (size_t i = 0; object_group_at(&admins, i, &o); i++)
+                print_object(listed_object_ref(&o));
+        for (const struct object_group *g = object_groups; g->name; g++)
+                for (size_t i = 0; object_group_at(g, i, &o); i++)
+                        print_object(listed_object_ref(&o));
+        for (size_t i = 0; i < json_array_size(own) && r == 0; i++)
+                if ((r = kube_ref_of(json_array_get(own, i), &ref, e)) == 0)
+                        print_object(ref);
+        return r;
+}
+
+int main(int argc, char **argv) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error e = { .status = EXIT_INPUT, .message = "usage: inventory CONFIG" };
+
+        if (argc != 2 || config_load(argv[1], NULL, &c, &e) < 0)
+                return error_print(&e);
+        print_files(c);
+        for (const struct unit_row *u = unit_table; u->name; u++)
+                printf("unit %s\n", u->name);
+        return print_objects(&e) < 0 ? error_print(&e) : 0;
+}

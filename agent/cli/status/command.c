@@ -75,8 +75,6 @@ static void collect(struct status *s, struct config *c, const struct error *why)
         if (s->report->unchecked_since_s)
                 node_findings_add_unchecked(&s->found.nodes, s->report->node, false,
                                             s->report->unchecked_since_s);
-        else if (c && c->cluster && !request.deadline_us)
-                recheck_watcher(s->report->node, &s->found.nodes);
         if (!c && !strcmp(why->file, TRIARCH_CONFIG_FILE) && access(why->file, R_OK) == 0)
                 recheck_invalid_config(s->report->node, why, &s->found.nodes);
 }

@@ -103,6 +103,8 @@ static void ask_api_server(struct status *s, struct config *c) {
         if (r >= 0)
                 r = capacity_read(c, &capacity, &e);
         *capacity_fact = *addons_fact = status_fact_of(r, &e);
+        if (r == -EPERM)
+                status_addons_collect(c, &s->found.addons); /* explains the refusal */
         if (r < 0)
                 return;
         s->found.has_capacity = true;

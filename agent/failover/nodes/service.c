@@ -263,8 +263,7 @@ static void restore_objects(struct service *s) {
         if (!s->watch || !s->has_quorum || s->monitor.config->witness)
                 return;
         kube_limits(s->monitor.admin, CHECK_MS, 0);
-        if (loss_account_restore(s->monitor.admin, s->monitor.access, &unused) == 0)
-                (void)loss_probe_prepare(s->monitor.admin, &unused);
+        (void)loss_account_restore(s->monitor.admin, s->monitor.access, &unused);
 }
 
 static void inform_workers(struct service *s) {

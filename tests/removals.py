@@ -261,7 +261,7 @@ def complaints(text):
         if line.startswith("warning  ") and (remedy := re.fullmatch(r" +Run on [^:]*: (.*)", following)):
             yield line, remedy[1]
     for line in lines:
-        if re.search(r"missing|has lost|not running|is stopped|is disabled|Forbidden", line):
+        if re.search(r"missing|has lost|not running|does not report|cannot reach the agent|is stopped|is disabled|Forbidden", line):
             quoted = re.search(r"`((?:triarch (?!status|logs)|systemctl (?!status))[^`]*)`", line)
             yield line, quoted and quoted[1]
 

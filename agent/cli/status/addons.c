@@ -167,7 +167,7 @@ void status_addons_text(FILE *f, const struct status_addons *addons, bool always
         const size_t ignored = status_addons_ignored_policies(addons);
 
         if (addons->access.state == FACT_BAD)
-                clean_line(f, "add-on   unknown: %s", addons->access.reason);
+                clean_line(f, "problem  %s", addons->access.reason);
         for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++) {
                 const struct addon_health *h = &a->health;
 

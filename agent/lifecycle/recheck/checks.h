@@ -32,8 +32,6 @@ void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out
 void recheck_lost_files(const struct phase_ctx *ctx, struct node_findings *out);
 bool recheck_reports_as_lost(const struct phase_ctx *ctx, const char *file);
 void recheck_unit_files(const struct phase_ctx *ctx, struct node_findings *out);
-/* Adds a finding if the service that runs the checks is stopped. For a command whose request has failed. */
-void recheck_watcher(const char *node, struct node_findings *out);
 void recheck_running_units(const struct phase_ctx *ctx, struct node_findings *out);
 
 /* Those of files.c, snapshots.c, share.c and traffic.c. */

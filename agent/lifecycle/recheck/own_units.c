@@ -144,13 +144,3 @@ void recheck_running_units(const struct phase_ctx *ctx, struct node_findings *ou
                         check_duty(b, &duties[i], out);
         check_socket(b, ctx->config, out);
 }
-
-void recheck_watcher(const char *node, struct node_findings *out) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (find_unit("", UNIT_WATCH) != UNIT_IN_PACKAGE || unit_bus_open(&b, NULL) < 0)
-                return;
-        out->node = node;
-        check_duty(b, &(struct duty){ UNIT_WATCH, "this master is not checked, and rollouts wait for it", 0 },
-                   out);
-}

@@ -5,6 +5,7 @@
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/store.h"
+#include <errno.h>
 
 static struct fact read_certs(const struct config *c, struct status_certs *ret) {
         struct pki_params p = { .root = "", .kube_dir = KUBE_DIR, .now = time(NULL) };

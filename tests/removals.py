@@ -331,6 +331,8 @@ class Run:
             self.settle(thing.master, alone)
             return self.record(thing, "put back", began)
         named_s = time.monotonic() - began
+        if re.match("object (Deployment|DaemonSet|.*cluster-admins)", thing.title) and thing.master.run("triarch status --check")[0]:
+            raise Failure("the cluster counts as healthy without it")
         if thing.name.endswith("/etcd.yaml"):
             other = self.masters[0]
             wait_for(120, lambda: re.search(f"etcd member of {thing.master.name} .*because {thing.name} is missing", other.status()),

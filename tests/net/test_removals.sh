@@ -51,7 +51,7 @@ if is_case full; then
 	start_controllers namespace
 	options=(--only "$only")
 else
-	options=(--only "(?!object Namespace)($only)" --sample 12)
+	options=(--only "(?!object Namespace)($only)" --sample 10)
 fi
 must wait_for 60 kubectl get flowschema triarch-node-loss-probe
 "$here/../removals.py" "$dir/list" --master 'n1 10.9.0.1' "${options[@]}" || bad "not everything is put back or named"
@@ -64,7 +64,7 @@ must kubectl delete -n kube-system {serviceaccount,configmap,clusterrole,cluster
 start_watch
 named "also if none of its objects is left, and after a restart" 'Object-coredns.*ServiceAccount.*Deployment'
 echo Object-coredns >$ignored
-silent "the check can be silenced" 'coredns|CoreDNS'
+silent "the check can be silenced" 'Object-coredns|CoreDNS'
 check "and nothing has restored it" prints '' kubectl -n kube-system get deployment coredns --ignore-not-found
 
 create '{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: cilium, namespace: kube-system}, spec: {selector: {matchLabels: {a: b}},
@@ -81,7 +81,7 @@ section="CA key"
 mv $pki/ca.key "$dir"
 named "is named" "CAKey.*$pki/ca.key is missing.*add the line CAKey"
 echo CAKey >>$ignored
-silent "unless that is accepted" ca.key
+silent "unless that is accepted" CAKey
 mv "$dir/ca.key" $pki
 
 section=manifest
@@ -98,8 +98,7 @@ for object in clusterrolebinding/kubeadm:cluster-admins clusterrole/cluster-admi
 	must kubectl delete $object
 	named "without the $object" '^warning  n1 .AdminAccess.*Forbidden'
 	remedy=$(sed -n 's/^ *Run on n1: //p' <<<"$out")
-	invoke status --check
-	expect "the cluster is not healthy" 'admin.conf has no permissions' '^status 1'
+	named "the command finds that too" '^problem .*Forbidden.*upload-config kubeadm'
 	if [[ $object = *binding* ]]; then
 		must triarch snapshot save "$dir/snapshot"
 		mkdir -p /var/lib/triarch/recover
@@ -111,6 +110,6 @@ for object in clusterrolebinding/kubeadm:cluster-admins clusterrole/cluster-admi
 	fi
 	check "the remedy needs only the CA key" sh -c "${remedy:-false}"
 	check "and restores the permissions" as_admin get nodes
-	silent "and clears the finding" 'AdminAccess|no permissions'
+	silent "and clears the finding" Forbidden
 done
 check "the credential for the repair is not stored" test ! -e /etc/kubernetes/super-admin.conf

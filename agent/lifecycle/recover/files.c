@@ -220,6 +220,8 @@ static int unmark_bare(const struct recover *x, struct error *e) {
 
 int recover_files_run(struct recover *x, struct error *e) {
         const bool lost_directory = !root_has_below(x->root, x->config->cert_dir, "etcd");
+        /* An API server without etcd delays the kubelet's start of etcd by minutes (control.h, 3). */
+        const bool lost_etcd = !root_has(x->root, KUBE_ETCD_MANIFEST);
         int r;
 
         if ((r = keyring_store(x->root, x->config->cert_dir, &x->ring, e)) < 0)
@@ -230,7 +232,7 @@ int recover_files_run(struct recover *x, struct error *e) {
                 return r;
         if (is_offline_root(x->root))
                 return 0;
-        if (lost_directory)
+        if (lost_directory || lost_etcd)
                 restart_blind_pods(x);
         if ((r = restart_kubelet(e)) < 0)
                 return r;

@@ -49,6 +49,7 @@ PUT_BACK = (r"object \S+ \S+ triarch-.*|key /triarch/vip/.*|file /run/triarch-wa
 ALONE = [
     "object ClusterRoleBinding - kubeadm:cluster-admins", "file /etc/kubernetes/manifests/etcd.yaml",
     "file /etc/kubernetes/manifests/kube-apiserver.yaml", "running triarch-agent.service", "file /run/triarch/agent.sock",
+    "file /run/triarch-watch",
     "file /etc/triarch/config.yaml", "file /etc/triarch", "file /etc/kubernetes/pki/etcd", "file /etc/kubernetes/pki",
     "file /etc/kubernetes/manifests", "file /etc/kubernetes", "file /var/lib/etcd/member", "file /var/lib/etcd", "file /var/lib/triarch",
     "file /var/lib/kubelet",
@@ -174,6 +175,8 @@ class File(Thing):
             self.mention = re.escape(os.path.basename(self.name))
         elif self.name.startswith("/var/lib/etcd"):
             self.mention = "etcd data"
+        elif self.name == "/run/triarch-watch":
+            self.mention = "triarch-watch"
 
     def exists(self):
         return self.master.run(f"test -e {self.path}")[0]
@@ -301,10 +304,9 @@ class Run:
         found = self.await_mention(thing, thing.master)
         if found == "back":
             return None
-        remedy = next((remedy for _, remedy in found if remedy), None)
-        if not remedy:
-            raise Failure(f"named without a command: {found[0][0]}")
-        return remedy
+        # The checks that need the API can be a moment later than the others.
+        return wait_for(15, lambda: next((remedy for line, remedy in complaints(thing.master.status())
+                                          if remedy and re.search(thing.mention, line)), None), f"named without a command: {found[0][0]}")
 
     def settle(self, master, alone):
         """Follows the advice for whatever else went with a directory, and waits until all masters are healthy."""

@@ -23,6 +23,7 @@ expect "a rollout ($seconds s)" exited 0
 options=()
 for name in "${machines[@]}"; do
         expect "a snapshot on $name" on "$name" triarch snapshot save --daily
+        on "$name" rm -f /usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf # kubeadm's would replace a missing one
         cp "$TRIARCH_DEB" "$lab_state/$name/root/var/tmp/triarch.deb"
         paths "$name" | LC_ALL=C comm -13 "$lab_out/removals.before" - >"$lab_out/removals.new.$name"
         options+=(--master "$name ${machine_address[$name]} nsenter -t $(machine_pid "$name") -m -u -i -n -p -C -- env -i HOME=/root PATH=/usr/sbin:/usr/bin")

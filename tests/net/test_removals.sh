@@ -84,6 +84,18 @@ echo CAKey >>$ignored
 silent "unless that is accepted" CAKey
 mv "$dir/ca.key" $pki
 
+section=kubelet
+restores() { # WHAT REGEX FILE
+	named "$1" "$2"
+	must sh -c "$(sed -n 's/^ *Run on n1: //p' <<<"$out")"
+	check "and its remedy restores it" test -s "$3"
+}
+install -m 644 /dev/null /etc/kubernetes/scheduler.conf
+restores "the empty file that it creates for a lost kubeconfig" 'scheduler.conf is missing or empty' /etc/kubernetes/scheduler.conf
+start_units
+rm -r /var/lib/kubelet/pki
+restores "its directory of certificates" 'KubeletFiles.*kubelet-client-current.pem' /var/lib/kubelet/pki/kubelet-client-current.pem
+
 section=manifest
 mv /etc/kubernetes/manifests/etcd.yaml "$dir"
 named "is named as the cause" '^cause +etcd does not run, because /etc/kubernetes/manifests/etcd.yaml is missing'

@@ -58,8 +58,11 @@ static const struct pki_row *find_issuable(const struct search *s, const char *f
 static void advise_issuing(const struct pki_row *row, struct node_findings *out) {
         if (row->form == PKI_KUBELET)
                 node_findings_remedy(out, KUBELET_REMEDY);
-        else if (row->dir == PKI_KUBE_DIR)
-                node_findings_remedy(out, PHASE "kubeconfig %s", row->name);
+        else if (row->dir == PKI_KUBE_DIR) /* the kubelet creates an empty file for a pod that mounts it */
+                node_findings_remedy(out,
+                                     "find " KUBE_DIR "/ -maxdepth 1 -name %s.conf -empty -delete && " PHASE
+                                     "kubeconfig %s",
+                                     row->file, row->name);
         else
                 node_findings_remedy(out, PHASE "certs %s", row->dir == PKI_CERT_DIR ? row->name : "triarch");
 }

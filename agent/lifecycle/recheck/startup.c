@@ -12,6 +12,7 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/host_name.h"
 #include "agent/state/render/named_files.h"
+#include "pki/table.h"
 #include <sys/stat.h>
 
 /* ---- units ---- */
@@ -177,17 +178,28 @@ static bool find_leaf(const struct config *c, const char *file, char out[64]) {
         return false;
 }
 
+/* Does the same for the kubeconfig of a static pod. */
+static bool find_kubeconfig(const struct phase_ctx *ctx, const char *file, char out[64]) {
+        const struct pki_row *row;
+
+        if (sscanf(file, KUBE_DIR "/%63[^./].conf", out) != 1 || !text_has_suffix(file, ".conf"))
+                return false;
+        row = pki_row_find(out);
+        return row && row->form == PKI_CONF && root_has_below(ctx->root, ctx->config->cert_dir, "ca.key");
+}
+
 static void check_credential(const struct phase_ctx *ctx, const char *program, const char *file,
                              struct node_findings *out) {
         char leaf[64];
-        const bool renewable = find_leaf(ctx->config, file, leaf);
+        const bool is_kubeconfig = find_kubeconfig(ctx, file, leaf);
+        const bool renewable = is_kubeconfig || find_leaf(ctx->config, file, leaf);
 
         if (!is_lost(ctx->root, file) || recheck_reports_as_lost(ctx, file))
                 return;
         node_findings_add(out, "%s is missing or empty, so %s fails at its next start%s", file, program,
                           renewable ? "" : ". Restore the file, or replace this master");
         if (renewable)
-                advise_creating(ctx->root, file, "certs", leaf, out);
+                advise_creating(ctx->root, file, is_kubeconfig ? "kubeconfig" : "certs", leaf, out);
 }
 
 /* triarch-reconcile.service restores the cluster's key from etcd within a minute. */

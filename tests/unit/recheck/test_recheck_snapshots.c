@@ -86,6 +86,8 @@ static void test_failed_snapshot(void **state) {
         snapshot_verdicts_add(*state, tmp_path(*state, "snapshot", path), &unusable);
         expect_finding(*state, "is unusable: no key", RESTART);
         snapshot_verdicts_add(*state, path, &good);
+        expect_finding(*state, "the snapshots in " TRIARCH_SNAPSHOT_DIR " are missing", RESTART);
+        add_snapshot(*state, hours_ago(1));
         expect_finding(*state, NULL, NULL);
 }
 

@@ -98,3 +98,7 @@ target_link_libraries(records PRIVATE triarch-agent-cli)
 # The handover of a master's roles, through agent/lifecycle/maintenance/handover.h.
 add_executable(handover net/handover.c)
 target_link_libraries(handover PRIVATE triarch-agent-cli)
+
+# What triarch creates, from its own tables.
+add_executable(inventory net/inventory.c)
+target_link_libraries(inventory PRIVATE triarch-agent-cli)

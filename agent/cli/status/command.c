@@ -71,6 +71,7 @@ static void collect(struct status *s, struct config *c, const struct error *why)
                 s->found.facts = facts_all(status_fact_of(-EINVAL, why));
         recheck_await(&request);
         node_findings_load(&s->found.nodes);
+        status_lost_manifest_explain(s);
         if (s->report->unchecked_since_s)
                 node_findings_add_unchecked(&s->found.nodes, s->report->node, false,
                                             s->report->unchecked_since_s);

@@ -5,7 +5,8 @@ usage: browser.py URL SCREENSHOT-DIRECTORY
 
 Each line of standard input is a state: NAME, then pairs of a CSS selector and a regular expression for its text,
 separated by tabs. The answer is one line, "ok" or the failures. Every state is also checked in light and dark mode and at
-two widths. CHROMIUM names the browser if it is not "chromium" on PATH.
+two widths. A line that begins with "open_page" names a step of open_page.py and its arguments instead.
+CHROMIUM names the browser if it is not "chromium" on PATH.
 """
 import base64
 import json
@@ -19,6 +20,8 @@ import tempfile
 import time
 import urllib.request
 
+from open_page import OpenPage
+
 WAIT_S = 60
 VIEWS = [("light", 1120), ("dark", 1120), ("light", 320), ("dark", 375)]
 
@@ -31,7 +34,7 @@ AUDIT = """((dark, width) => {
   const background = e => (color => rgb(color).length == 3 ? color : background(e.parentElement))(getComputedStyle(e).backgroundColor);
   if (document.documentElement.scrollWidth > width) faults.push("the page scrolls horizontally");
   if (luminance(background(document.body)) < 0.5 != dark) faults.push("the background ignores the color scheme");
-  if (document.querySelector("script, img, iframe, [onerror]") || window.injected) faults.push("text became markup");
+  if (document.querySelector("script ~ script, body script, img, iframe, [onerror]") || window.injected) faults.push("text became markup");
   if (performance.getEntriesByType("resource").length) faults.push("the page loads other resources");
   for (const e of document.querySelectorAll("body *:not(svg *)")) {
     if (![...e.childNodes].some(n => n.nodeType == Node.TEXT_NODE && n.data.trim())) continue;
@@ -50,6 +53,7 @@ class Browser:
         (commands, to_browser), (from_browser, answers) = os.pipe(), os.pipe()
         flags = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
                  "--disable-component-update", "--disable-sync", "--disable-extensions", "--no-proxy-server", "--hide-scrollbars",
+                 "--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/10",  # of background tabs; the default is 5 minutes
                  "--host-resolver-rules=MAP rebound.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                  "--remote-debugging-pipe", f"--user-data-dir={profile}"] + (["--no-sandbox"] if os.geteuid() == 0 else [])
         self.process = subprocess.Popen(  # the protocol uses the descriptors 3 and 4
@@ -75,8 +79,11 @@ class Browser:
         return message
 
     def call(self, method, **params):
+        return self.call_in(self.session, method, **params)
+
+    def call_in(self, session, method, **params):
         self.serial += 1
-        os.write(self.output, json.dumps({"id": self.serial, "method": method, "params": params, **self.session}).encode() + b"\0")
+        os.write(self.output, json.dumps({"id": self.serial, "method": method, "params": params, **session}).encode() + b"\0")
         while (message := self.receive()).get("id") != self.serial:
             pass
         if "error" in message:
@@ -105,7 +112,10 @@ class Browser:
 
     def screenshot(self, path, width):
         clip = {"x": 0, "y": 0, "width": width, "height": self.evaluate("document.documentElement.scrollHeight"), "scale": 1}
-        path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot", clip=clip, captureBeyondViewport=True)["data"]))
+        self.save(self.call("Page.captureScreenshot", clip=clip, captureBeyondViewport=True), path)
+
+    def save(self, screenshot, path):
+        path.write_bytes(base64.b64decode(screenshot["data"]))
 
 
 def fetch(url):
@@ -147,14 +157,29 @@ def check_rebinding(browser, url):
     return [] if "the Host header must be" in text and "Control plane" not in text else [f"got {text}"]
 
 
+def check_policy(browser, url):
+    """Adds markup, as a text could if it were not escaped."""
+    browser.open(url + "?refresh=off")
+    browser.evaluate("""for (const add of [
+      () => document.body.insertAdjacentHTML("beforeend", "<img src=data:, onerror='window.injected=1'>"),
+      () => document.body.append(Object.assign(document.createElement("script"), {text: "window.injected=1"})),
+      () => document.body.append(Object.assign(document.createElement("style"), {textContent: "main { display: none }"})),
+    ]) try { add() } catch {}""")
+    is_intact = "!window.injected && !document.querySelector('img') && document.querySelector('main').checkVisibility()"
+    return [] if browser.evaluate(is_intact) else ["the browser accepts foreign markup"]
+
+
 def main():
     url, directory, profile = sys.argv[1], pathlib.Path(sys.argv[2]), tempfile.mkdtemp()
     directory.mkdir(parents=True, exist_ok=True)
     browser = Browser(profile)
+    page = OpenPage(browser, url, directory)
     try:
         for line in sys.stdin:
             name, *words = line.rstrip("\n").split("\t")
             faults = (check_rebinding(browser, url) if name == "rebinding" else
+                      check_policy(browser, url) if name == "policy" else
+                      getattr(page, words[0])(*words[1:]) if name == "open_page" else
                       check_state(browser, url, directory, name, list(zip(words[::2], words[1::2]))))
             print(" ".join("; ".join(faults).split()) or "ok", flush=True)
     finally:

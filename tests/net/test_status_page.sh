@@ -1,12 +1,16 @@
 #!/bin/bash
 # The status page of host1 in Chromium, while three masters go through the states that matter. The agents, their etcd members
 # and triarch-watch.service are real; the API servers are stand-ins. Also: the metrics for other machines, and `triarch status`
-# with a disabled etcd check. Screenshots go to build/log/status-page; the case adds those in dark mode and at narrow widths.
+# with a disabled etcd check. Screenshots go to build/log/status-page; the case "screenshots" adds those in dark mode and
+# at narrow widths. In the case "tunnel", the page stays open behind `ssh -L` while its master loses power.
 # Level: ci, timed
 # Case screenshots: long, timed
+# Case tunnel: long, timed
 . "$(dirname "$0")/agents.sh"
 . "$here/services.sh"
 needs ip etcd openssl python3 curl promtool "${CHROMIUM:-chromium}"
+. "$here/sshd.sh"
+! is_case tunnel || fetch_sshd
 isolate "$@"
 build_hosts 3
 etcd_pki=$dir/a1/pki/etcd
@@ -24,8 +28,9 @@ see() { # STATE [SELECTOR PATTERN]...: see browser.py
 	local IFS=$'\t' answer
 	printf '%s\n' "$*" >&"${browser[1]}"
 	read -rt 180 answer <&"${browser[0]}" || answer='the browser has exited or hangs'
-	if [ "$answer" = ok ]; then ok "the page: $1"; else bad "the page: $1" "$answer $(grep -v dbus "$dir/browser" | tail -n 5)"; fi
+	if [ "$answer" = ok ]; then ok "the page: ${what:-$1}"; else bad "the page: ${what:-$1}" "$answer $(grep -v dbus "$dir/browser" | tail -n 5)"; fi
 }
+open_page() { what=$1 see open_page "${@:2}"; } # WHAT STEP ARGUMENT...: see open_page.py
 
 install_host() { # I
 	local root=$dir/a$1
@@ -76,7 +81,48 @@ publish_nodes() { # NUMBER ITEMS: of the failed nodes
 	disown
 }
 
-coproc browser { ip netns exec h1 python3 "$here/browser.py" http://127.0.0.1:7645/ "${TRIARCH_LOG:-build/log}/status-page" 2>"$dir/browser"; }
+# The workstation is the bridge's namespace.
+check_tunnel() {
+	local cut
+	must ip -n h0 address add 10.77.0.50/24 dev br0
+	prepare_ssh
+	for i in 1 2; do on_host=$i start_sshd "sshd$i"; done
+	open_tunnel -N -L 7645:127.0.0.1:7645 10.77.0.1
+	open_page "is opened through ssh" open
+	open_page "says that it is out of date while it is paused" pauses host1
+	open_page "and when its tab is frozen" freezes
+	open_page "stays current, also in a throttled background tab" stays_current host1 70
+	open_page "updates itself without JavaScript" open_without_script host1
+
+	cut=$EPOCHREALTIME
+	ip -n h0 link set port1 down
+	ip netns pids h1 | xargs kill -KILL
+	open_page "is out of date as soon as a laptop wakes up" wakes_up
+	open_page "is out of date within 15 s of a power cut" stale power-cut "$cut" "$(notice host1 2 3)"
+	check "ssh has not noticed the power cut after $(<"$pictures/open-power-cut.seconds") s" kill -0 "${pid[ssh]}"
+
+	open_page "has a command for host2" command host2
+	stop ssh
+	# shellcheck disable=SC2046 # the words after "ssh"
+	open_tunnel $(sed 's/^ssh //' "$pictures/command")
+	open_page "continues with host2 after that command" current host2
+	see master-down-by-ssh '#verdict' 'host1 is unreachable'
+
+	cut=$EPOCHREALTIME
+	stop ssh
+	open_page "is out of date within 15 s after ssh exits" stale closed "$cut" "$(notice host2 1 3)"
+}
+open_tunnel() { # ARGUMENT...
+	on_host=0 spawn ssh ssh -F "$dir/ssh/config" "$@"
+	eventually "ssh $* forwards the port" says '200$' get 0 http://127.0.0.1:7645/healthz
+}
+notice() { # NODE I J: a regular expression
+	echo "^This page is out of date The last update from $1 was at .* host$2 ssh -N -L 7645:127.0.0.1:7645 10.77.0.$2 host$3 ssh .* 10.77.0.$3\$"
+}
+
+pictures=${TRIARCH_LOG:-build/log}/status-page${TEST_CASE:+-$TEST_CASE}
+if is_case tunnel; then workstation=h0; else workstation=h1; fi
+coproc browser { ip netns exec $workstation python3 -B "$here/browser.py" http://127.0.0.1:7645/ "$pictures" 2>"$dir/browser"; }
 make_key "$dir/vip.key"
 make_ca
 for i in $hosts; do install_host "$i"; start_member "$i"; start_service "$i"; done
@@ -85,12 +131,18 @@ publish_nodes 0 ''
 for i in $hosts; do start_watch "$i"; start_agent "$i"; done
 wait_for 60 all_healthy || bad "three healthy masters" "$(classes)"
 for i in 1 3; do move_to $i; done
+if is_case tunnel; then
+	for i in 1 3 1 3 1; do move_to $i; done # for more events than the page shows at first
+	check_tunnel
+	exit
+fi
 
 see healthy h1 'Control plane is healthy and can tolerate the failure of 1 master' \
-	'#vips' '10.77.0.100 eth0 Held by host3 Since [0-9:]+ .* ago Reason host1 released the VIP: ' \
+	'#vips' '10.77.0.100 on interface eth0 Held by host3 Since [0-9:]+ .* ago Reason host1 released the VIP: ' \
 	.master '^(host[123] healthy .*?API server ok etcd ok .*?of 2 GiB .*?valid for 36[45] days Snapshot 5 h ago Kubernetes v1\.\S+ triarch \d.*?){3}$' \
 	'#rollout' 'No rollout is in progress' '#timeline .move' 'host1 → host3' '#events' 'active → backup'
 see rebinding
+see policy
 publish_nodes 1 '{"name": "host4", "ready": false, "outOfService": false, "action": "marked-not-ready", "since": '"$EPOCHSECONDS"', "votes": 3, "leaseStale": true}'
 see worker-down '#verdict' 'Node host4 is unreachable' '#nodes' 'host4 unreachable, not ready.*3 of 3 members get no answer.*its endpoints are withdrawn'
 publish_nodes 0 ''
@@ -131,6 +183,7 @@ kill -CONT "${pid[host2]}"
 stop_agent 1 && start_agent 1
 wait_for 60 all_healthy || bad "three healthy masters" "$(classes)"
 move_to 3
+open_page "is opened in several tabs" open
 power_off 3
 see master-down '#verdict' 'host3 is unreachable' h1 'degraded and cannot tolerate the failure of another master' \
 	'#vips' 'Held by host[12] .* Reason host3 became unreachable' \
@@ -140,3 +193,11 @@ see master-down '#verdict' 'host3 is unreachable' h1 'degraded and cannot tolera
 power_off 2
 see quorum-lost '#verdict' 'Quorum is lost \(1 of 3 masters reachable, 2 needed\)' '#verdict' 'on them first.*triarch recover --help' \
 	'#vips' 'no known holder Reason no majority: 1 of 3 members reachable'
+
+# --- the open tabs have followed all that, and then the agent hangs
+open_page "keeps the focus, the selection and the scroll position" keeps_place
+hung=$EPOCHREALTIME
+kill -STOP "${agent[1]}"
+open_page "is out of date within 15 s if the agent hangs" stale hung "$hung" "$(notice host1 2 3)"
+kill -CONT "${agent[1]}"
+open_page "is current again afterwards" current host1

@@ -14,8 +14,11 @@ enum html_tone html_health_tone(enum status_health health) {
 }
 
 static void problem(FILE *f, const char *subject, const char *text) {
-        if (text && *text)
-                html(f, "<p class=\"message warning\">%s: %s</p>\n", subject, text);
+        if (!text || !*text)
+                return;
+        html(f, "<p class=\"message warning\">%s: ", subject);
+        html_prose(f, text);
+        html(f, "</p>\n");
 }
 
 /* ---- VIPs ---- */
@@ -43,7 +46,9 @@ static void owner(FILE *f, const struct html_view *v, const struct report_group 
         } else {
                 html(f, "unknown");
         }
-        html(f, "</dd></div><div><dt>Reason</dt><dd>%s</dd></div>", html_owner_reason(g, c));
+        html(f, "</dd></div><div><dt>Reason</dt><dd>");
+        html_prose(f, html_owner_reason(g, c));
+        html(f, "</dd></div>");
 }
 
 static void no_owner(FILE *f, const struct html_view *v, const struct report_group *g) {
@@ -56,7 +61,7 @@ static void no_owner(FILE *f, const struct html_view *v, const struct report_gro
         html_badge(f, HTML_BAD, "no known holder");
         html(f, "</dd></div><div class=\"wide\"><dt>Reason</dt><dd>");
         if (!g->routing)
-                html(f, "%s", g->problem);
+                html_prose(f, g->problem);
         else if (reachable < (int)g->router.majority)
                 html(f, "no majority: %d of %d members reachable, %d needed", reachable,
                      (int)g->router.n_members, (int)g->router.majority);
@@ -74,7 +79,9 @@ static void vip(FILE *f, const struct html_view *v, const struct report_group *g
         for (size_t i = 0; i < g->vip->n_addresses; i++)
                 if (g->family == AF_UNSPEC || g->vip->addresses[i].ip.family == g->family)
                         html(f, "<span class=\"ip\">%s</span> ", vrrp_ip_text(&g->vip->addresses[i].ip).v);
-        html(f, "<small>%s</small></dd></div>", g->vip->interface ? g->vip->interface : "");
+        if (g->vip->interface)
+                html(f, "<small>on interface %s</small>", g->vip->interface);
+        html(f, "</dd></div>");
         if (g->routing && (*name || *address.v))
                 owner(f, v, g, *name ? name : address.v);
         else
@@ -280,8 +287,11 @@ static void master(FILE *f, const struct html_view *v, const struct status_maste
                 components(f, m);
                 html(f, "</dl>");
                 facts(f, v, member);
-                if (*reason) /* last, so that the rows of all masters line up */
-                        html(f, "<p class=\"message %s\">%s</p>", html_tone(tone), reason);
+                if (*reason) { /* last, so that the rows of all masters line up */
+                        html(f, "<p class=\"message %s\">", html_tone(tone));
+                        html_prose(f, reason);
+                        html(f, "</p>");
+                }
         }
         html(f, "</article>\n");
 }

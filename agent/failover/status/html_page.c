@@ -1,50 +1,34 @@
-/* The frame of the status page, its verdict and its list of events. */
+/* The status page's verdict, nodes, Service addresses and events, and the order of its sections. */
 #include "agent/failover/status/html_page.h"
 #include "agent/failover/status/report_findings.h"
 #include <ctype.h>
 #include <errno.h>
 
-enum { REFRESH_S = 5, EVENTS_OPEN = 8 };
+enum { EVENTS_OPEN = 8 };
 
-/* The page carries its style sheet, so that it needs no other file. */
-static const char style_sheet[] = {
-#embed "html_page.css" suffix(, 0)
+enum look { LOOK_HEALTHY, LOOK_NODES, LOOK_ATTENTION, LOOK_UNKNOWN, LOOK_UNAVAILABLE };
+#define EXCLAMATION_MARK "M12 7v6.5m0 3.4v.1"
+static const struct html_style styles[] = {
+        [LOOK_HEALTHY] = { HTML_GOOD, "Healthy", "1a7f4b", "m7 12.5 3.3 3.3L17 9" },
+        [LOOK_NODES] = { HTML_WARNING, "Check the nodes", "c27a00", EXCLAMATION_MARK },
+        [LOOK_ATTENTION] = { HTML_WARNING, "Needs attention", "c27a00", EXCLAMATION_MARK },
+        [LOOK_UNKNOWN] = { HTML_WARNING, "Partly unknown", "c27a00", EXCLAMATION_MARK },
+        [LOOK_UNAVAILABLE] = { HTML_BAD, "Unavailable", "cf2e2e", "m8.3 8.3 7.4 7.4m0-7.4-7.4 7.4" },
 };
 
-#define LOGO                                                                                                 \
-        "<path d='M12 5 4.5 18.5h15z' fill='none' stroke-width='2'/><circle cx='12' cy='5' r='3'/>"          \
-        "<circle cx='4.5' cy='18.5' r='3'/><circle cx='19.5' cy='18.5' r='3'/>"
+/* The tab's title must not contradict the heading, which may call the control plane healthy. */
+static enum look look_of(const struct status_cluster *c, const struct status_verdict *verdict) {
+        const char *healthy = strstr(verdict->line, " is healthy");
 
-static const struct style {
-        enum html_tone tone;
-        const char *word, *color, *icon; /* the color of the tab's icon; an SVG path */
-} styles[] = {
-        { HTML_GOOD, "Healthy", "1a7f4b", "m7 12.5 3.3 3.3L17 9" },
-        { HTML_WARNING, "Needs attention", "c27a00", "M12 7v6.5m0 3.4v.1" },
-        { HTML_BAD, "Unavailable", "cf2e2e", "m8.3 8.3 7.4 7.4m0-7.4-7.4 7.4" },
-};
-
-static void head(FILE *f, const struct html_view *v, const struct style *style) {
-        const struct config *c = v->report->config;
-
-        html(f, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
-                "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
-        if (!v->paused)
-                html(f, "<meta http-equiv=\"refresh\" content=\"%d\">\n", REFRESH_S);
-        html(f, "<title>%s · %s · triarch</title>\n", style->word, c->node_name);
-        html(f,
-             "<link rel=\"icon\" href=\"data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' "
-             "viewBox='0 0 24 24' fill='%%23%s' stroke='%%23%s'>" LOGO "</svg>\">\n",
-             style->color, style->color);
-        fprintf(f, "<style>%s</style></head><body>\n", style_sheet);
-        html(f,
-             "<header><div class=\"brand\"><svg viewBox=\"0 0 24 24\" aria-hidden=\"true\">" LOGO
-             "</svg><b>triarch</b><span>%s</span></div><p><span>As seen by <b>%s</b> at ",
-             c->cluster_name && strcmp(c->cluster_name, "triarch") != 0 ? c->cluster_name : "", c->node_name);
-        html_time(f, v->now_s, v->now_s);
-        html(f, " UTC</span><a class=\"button\" href=\"?%s%s%srefresh=%s\">%s</a></p></header>\n<main>\n",
-             *v->range ? "range=" : "", v->range, *v->range ? "&" : "", v->paused ? "on" : "off",
-             v->paused ? "Resume updates" : "Pause updates");
+        if (verdict->unavailable)
+                return LOOK_UNAVAILABLE;
+        if (verdict->healthy)
+                return LOOK_HEALTHY;
+        if (verdict->unknown)
+                return LOOK_UNKNOWN;
+        if (*c->nodes && healthy && healthy < verdict->line + strcspn(verdict->line, ":."))
+                return LOOK_NODES;
+        return LOOK_ATTENTION;
 }
 
 static bool begins_with_name(const struct status_cluster *c, const char *text) {
@@ -70,7 +54,7 @@ static void note(FILE *f, char *text) {
 
 /* Makes the first clause of the verdict the heading, and the rest a sentence below it. */
 static void banner(FILE *f, const struct html_view *v, struct status_verdict *verdict,
-                   const struct style *style) {
+                   const struct html_style *style) {
         char *rest = verdict->line + strcspn(verdict->line, ":.");
 
         if (*rest)
@@ -80,7 +64,8 @@ static void banner(FILE *f, const struct html_view *v, struct status_verdict *ve
                 *rest = (char)toupper((unsigned char)*rest);
         html(f,
              "<section id=\"verdict\" class=\"%s\"><svg viewBox=\"0 0 24 24\" role=\"img\" aria-label=\"%s\">"
-             "<circle cx=\"12\" cy=\"12\" r=\"12\"/><path d=\"%s\"/></svg><div><h1>%s</h1><p>",
+             "<circle cx=\"12\" cy=\"12\" r=\"12\"/><path d=\"%s\"/></svg><div>"
+             "<p class=\"if-stale\">Last known state</p><h1>%s</h1><p>",
              html_tone(style->tone), style->word, style->icon, verdict->line);
         html_prose(f, rest);
         html(f, "</p>");
@@ -99,7 +84,9 @@ static void node_failure(FILE *f, const struct html_view *v, const struct loss_e
                 html(f, "<br>since ");
                 html_time(f, x->since, v->now_s);
         }
-        html(f, "</span><span>%s</span><span>%s</span></li>\n", d.evidence, d.action);
+        html(f, "</span><span>%s</span><span>", d.evidence);
+        html_prose(f, d.action);
+        html(f, "</span></li>\n");
 }
 
 static void node_card(FILE *f, const struct html_view *v, const struct loss_state *s) {
@@ -206,22 +193,22 @@ static void event(FILE *f, const struct html_view *v, const struct history_event
         html(f, "<span class=\"kind\">%s</span><p>", kind);
         if (*e->to)
                 html(f, "<b>%s → %s</b> ", e->from, e->to);
-        html(f, "%s</p></li>\n", e->reason);
+        html_prose(f, e->reason);
+        html(f, "</p></li>");
 }
 
-/* Shows the newest events, or all of them while updates are paused. */
+/* Shows the newest events, or all of them on request. */
 static void events(FILE *f, const struct html_view *v) {
         const struct history *h = v->report->history;
-        size_t n = history_count(h), shown = v->paused || n < EVENTS_OPEN ? n : EVENTS_OPEN;
+        size_t n = history_count(h), shown = v->query.all || n < EVENTS_OPEN ? n : EVENTS_OPEN;
 
         html_section(f, "events", "Events on this node");
         html(f, "<div class=\"card\"><ol class=\"log\">\n");
         for (size_t i = 0; i < shown; i++)
                 event(f, v, history_at(h, n - 1 - i));
         html(f, "</ol>");
-        if (shown < n)
-                html(f, "<p class=\"more\"><a href=\"?refresh=off#events\">Show all %d events</a></p>",
-                     (int)n);
+        if (n > EVENTS_OPEN)
+                html_show_all(f, v, (int)n, "events", "events");
         html(f, "</div></section>\n");
 }
 
@@ -230,25 +217,21 @@ static void write_page(FILE *f, const struct html_view *v) {
                 html_vips, html_masters, html_nodes, html_services, html_rollout, html_timeline, events,
         };
         struct status_verdict verdict;
-        const struct style *style;
+        const struct html_style *style;
 
         status_verdict(&v->cluster.status, &verdict);
-        style = &styles[verdict.unavailable ? 2 : verdict.healthy ? 0 : 1];
-        head(f, v, style);
+        style = &styles[look_of(&v->cluster.status, &verdict)];
+        html_frame_begin(f, v, style);
         banner(f, v, &verdict, style);
         if (!status_clock_is_cause(&v->cluster.status))
                 report_findings_html(f, v->report->findings);
         for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
                 sections[i](f, v);
-        html(f, "</main><footer>Read-only. Times are in UTC. For more, run <code>triarch status -v</code> as "
-                "root. <a href=\"metrics\">Metrics</a></footer></body></html>\n");
+        html_frame_end(f);
 }
 
 int html_page(const struct report *r, const struct html_options *options, char **ret, size_t *ret_size) {
-        struct html_view v = { .report = r,
-                               .now_s = r->wall.tv_sec,
-                               .range = html_range(options->range),
-                               .paused = options->refresh && !strcmp(options->refresh, "off") };
+        struct html_view v = { .report = r, .now_s = r->wall.tv_sec, .query = html_query_of(options) };
         CLEANUP(freep) char *text = NULL;
         FILE *f = open_memstream(&text, ret_size);
         bool failed;

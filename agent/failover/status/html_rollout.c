@@ -54,9 +54,12 @@ static void progress(FILE *f, const struct summary *s) {
                      (long long)MIN(s->masters_done, s->masters), (long long)s->masters,
                      100 * (double)s->masters_done / (double)s->masters);
         html(f, "</p>\n");
-        if (*s->waits_for)
-                html(f, "<p>Waiting for <b>%s</b>%s%s%s%s</p>\n", s->waits_for, *s->step ? ": " : "", s->step,
-                     *s->why ? ": " : "", s->why);
+        if (!*s->waits_for)
+                return;
+        html(f, "<p>Waiting for <b>%s</b>%s%s%s", s->waits_for, *s->step ? ": " : "", s->step,
+             *s->why ? ": " : "");
+        html_prose(f, s->why);
+        html(f, "</p>\n");
 }
 
 static void remedy(FILE *f, const struct summary *s) {
@@ -85,10 +88,13 @@ static void details(FILE *f, const struct html_view *v, const struct summary *s)
         headline(f, s);
         if (state == SUMMARY_RUNNING || state == SUMMARY_ROLLING_BACK)
                 progress(f, s);
-        if (*s->failed_on)
-                html(f, "<p class=\"message %s\">The %s failed on <b>%s</b>: %s</p>\n",
+        if (*s->failed_on) {
+                html(f, "<p class=\"message %s\">The %s failed on <b>%s</b>: ",
                      html_tone(s->desired ? HTML_BAD : HTML_NEUTRAL), s->desired ? "rollout" : "last change",
-                     s->failed_on, s->failure);
+                     s->failed_on);
+                html_prose(f, s->failure);
+                html(f, "</p>\n");
+        }
         if (s->irreversible)
                 html(f, "<p>etcd can no longer be rolled back.</p>\n");
         if (state == SUMMARY_HALTED)

@@ -52,8 +52,8 @@ static const struct range *choose_range(const struct chart *x) {
                 if (moved_from(t, c))
                         wanted_ms = start_ms(c);
         while (r + 1 < ranges + ARRAY_SIZE(ranges) &&
-               (*x->view->range ? strcmp(r->name, x->view->range) != 0
-                                : x->now_ms - wanted_ms > r->seconds * 900))
+               (*x->view->query.range ? strcmp(r->name, x->view->query.range) != 0
+                                      : x->now_ms - wanted_ms > r->seconds * 900))
                 r++;
         return r;
 }
@@ -144,9 +144,13 @@ static void toolbar(FILE *f, const struct chart *x) {
         html(f, "<li class=\"healthy\">healthy</li><li class=\"degraded\">degraded</li>"
                 "<li class=\"failed\">failed or unreachable</li><li class=\"unknown\">no data</li></ul>"
                 "<nav aria-label=\"Time range\">");
-        for (const struct range *r = ranges; r < ranges + ARRAY_SIZE(ranges); r++)
-                html(f, "<a href=\"?range=%s%s\" aria-current=\"%s\">%s</a>", r->name,
-                     x->view->paused ? "&refresh=off" : "", r == x->range ? "true" : "false", r->name);
+        for (const struct range *r = ranges; r < ranges + ARRAY_SIZE(ranges); r++) {
+                struct html_query query = x->view->query;
+
+                query.range = r->name;
+                html(f, "<a href=\"%s\" aria-current=\"%s\">%s</a>", html_url(query).v,
+                     r == x->range ? "true" : "false", r->name);
+        }
         html(f, "</nav></div>\n");
 }
 
@@ -168,21 +172,20 @@ static void failovers(FILE *f, const struct chart *x) {
         for (size_t i = t->n; i-- > 0;) {
                 const struct timeline_change *c = &t->v[i], *previous = moved_from(t, c);
 
-                if (!previous || start_ms(c) < x->from_ms || (++n > FAILOVERS_MAX && !x->view->paused))
+                if (!previous || start_ms(c) < x->from_ms || (++n > FAILOVERS_MAX && !x->view->query.all))
                         continue;
                 html(f, "<li>");
                 html_time(f, start_ms(c) / 1000, x->view->now_s);
-                html(f, "<span class=\"kind\">%s</span><p><b>%s → %s</b> %s</p></li>\n", c->subject,
-                     previous->value, c->value, html_owner_reason(group_of(r, c->subject), c));
+                html(f, "<span class=\"kind\">%s</span><p><b>%s → %s</b> ", c->subject, previous->value,
+                     c->value);
+                html_prose(f, html_owner_reason(group_of(r, c->subject), c));
+                html(f, "</p></li>");
         }
         html(f, "</ol>");
         if (n == 0)
                 html(f, "<p class=\"more\">No failover in this range.</p>");
-        else if (n > FAILOVERS_MAX && !x->view->paused)
-                html(f,
-                     "<p class=\"more\"><a href=\"?range=%s&amp;refresh=off#timeline\">Show all %d "
-                     "failovers</a></p>",
-                     x->range->name, n);
+        else if (n > FAILOVERS_MAX)
+                html_show_all(f, x->view, n, "failovers", "timeline");
 }
 
 void html_timeline(FILE *f, const struct html_view *v) {

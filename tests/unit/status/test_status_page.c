@@ -38,14 +38,16 @@ static char *page_of(const struct scene *s, const char *range, const char *refre
         char *page = NULL;
         size_t size;
 
-        assert_int_equal(html_page(&s->w.report, &(struct html_options){ range, refresh }, &page, &size), 0);
+        assert_int_equal(html_page(&s->w.report, &(struct html_options){ .range = range, .refresh = refresh },
+                                   &page, &size),
+                         0);
         assert_int_equal(strlen(page), size);
         return page;
 }
 
 static void contains(const char *page, const char *text) {
         if (!strstr(page, text))
-                fail_msg("no \"%s\" in:\n%s", text, strstr(page, "<body>"));
+                fail_msg("no \"%s\" in:\n%s", text, strstr(page, "<body"));
 }
 
 static void observe_after(struct scene *s, unsigned seconds) {
@@ -105,11 +107,48 @@ static void test_reload_and_range(void **state) {
         observe_after(s, 1800);
         live = page_of(s, NULL, NULL);
         paused = page_of(s, "1m", "off");
-        contains(live, "http-equiv=\"refresh\"");
+        contains(live, "<noscript><meta http-equiv=\"refresh\" content=\"5; url=?refresh=on\">");
         contains(live, "aria-current=\"true\">1h<");
         contains(live, "<circle cx=\"50.00%\"");
         assert_null(strstr(paused, "http-equiv"));
         contains(paused, "No failover in this range");
+}
+
+static void test_all_events_are_updated(void **state) {
+        struct scene *s = *state;
+        CLEANUP(freep) char *newest = NULL, *all = NULL;
+        size_t size;
+
+        for (int i = 0; i < 10; i++)
+                history_add(&s->w.history, s->w.report.wall, "notice", "", "", i ? "later" : "the oldest");
+        newest = page_of(s, "1h", NULL);
+        assert_null(strstr(newest, "the oldest"));
+        contains(newest, "href=\"?range=1h&#38;show=all&#38;refresh=on#events\">Show all 11 events");
+        assert_int_equal(html_page(&s->w.report, &(struct html_options){ .show = "all" }, &all, &size), 0);
+        contains(all, "the oldest");
+        contains(all, "content=\"5; url=?show=all&#38;refresh=on\"");
+}
+
+static void test_commands_have_no_backticks(void **state) {
+        static const char text[] = "run `it`";
+        struct scene *s = *state;
+        struct loss_state nodes = { .n = 1, .v = { { .name = "w1", .action = LOSS_BLOCKED } } };
+        CLEANUP(freep) char *page = NULL;
+
+        s->w.report.nodes = &nodes;
+        s->w.transport.members[0].class = VRRP_DEGRADED;
+        s->w.transport.members[0].reason = s->w.transport.keys_problem = s->w.report.balance_problem = text;
+        s->summary = (struct summary){ .checked_s = 1,
+                                       .desired = 2,
+                                       .stage = "masters",
+                                       .waits_for = "n1",
+                                       .why = "run `it`",
+                                       .failed_on = "n1",
+                                       .failure = "run `it`" };
+        history_add(&s->w.history, s->w.report.wall, "notice", "", "", text);
+        page = page_of(s, NULL, NULL);
+        contains(page, "<p>run <code>it</code></p></li>");
+        assert_null(strchr(strstr(page, "<body"), '`'));
 }
 
 static void test_rollout_and_stale_facts(void **state) {
@@ -267,6 +306,8 @@ int main(void) {
                 TEST(test_every_text_is_escaped),
                 TEST(test_service_addresses_have_headings),
                 TEST(test_reload_and_range),
+                TEST(test_all_events_are_updated),
+                TEST(test_commands_have_no_backticks),
                 TEST(test_rollout_and_stale_facts),
                 TEST(test_reasons),
                 TEST(test_full_timeline_keeps_what_still_applies),

@@ -310,7 +310,8 @@ static void metrics_page(void *userdata, const struct control_request *q, struct
 
 static void html_status_page(void *userdata, const struct control_request *q, struct control_page *ret) {
         const struct html_options options = { .range = control_argument(q, "range"),
-                                              .refresh = control_argument(q, "refresh") };
+                                              .refresh = control_argument(q, "refresh"),
+                                              .show = control_argument(q, "show") };
         CLEANUP(snapshot_done) struct snapshot s = { .groups = NULL };
 
         ret->type = "text/html; charset=utf-8";

@@ -1,6 +1,7 @@
 #include "agent/failover/status/control.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/failover/status/control_listen.h"
+#include "agent/failover/status/html_page.h"
 #include <errno.h>
 #include <jansson.h>
 #include <microhttpd.h>
@@ -75,10 +76,7 @@ static enum MHD_Result reply(struct MHD_Connection *conn, const struct control_p
         MHD_add_response_header(r, MHD_HTTP_HEADER_CONTENT_TYPE, page->type);
         MHD_add_response_header(r, "X-Content-Type-Options", "nosniff");
         MHD_add_response_header(r, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
-        MHD_add_response_header(
-                r, "Content-Security-Policy",
-                "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; "
-                "form-action 'none'; frame-ancestors 'none'");
+        MHD_add_response_header(r, "Content-Security-Policy", html_policy());
         if (allow)
                 MHD_add_response_header(r, MHD_HTTP_HEADER_ALLOW, allow);
         queued = MHD_queue_response(conn, page->status, r);

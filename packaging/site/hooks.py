@@ -5,16 +5,22 @@ because it follows CommonMark as GitHub does. MkDocs's own parser has other rule
 """
 import functools
 import html
+import itertools
 import json
 import logging
 import pathlib
 import re
+import sys
 import urllib.parse
 
 from markdown.extensions.toc import nest_toc_tokens
 from markdown_it import MarkdownIt
+from markdown_it.renderer import RendererHTML
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.toc import get_toc
+
+sys.path.append(str(pathlib.Path(__file__).parent))
+import status_messages  # noqa: E402
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"
@@ -22,10 +28,57 @@ INDEX = DOCS / "README.md"
 IMAGES = (".svg", ".png")
 RELATIVE_LINK = re.compile(r'(?P<attribute>href|src)="(?![a-z]+:)(?P<path>[^"#]+)(?P<anchor>[^"]*)"')
 PROMPT = re.compile(r"\w+[#$] ")
+HERE_DOCUMENT = re.compile(r"""(?<!<)<<-? *['"\\]?(\w+)""")
 ALLOWED_HTML = re.compile(r"\s*(<!--|</?(a|br|img|details|summary)[\s/>])")
 
 log = logging.getLogger("mkdocs.hooks")  # in strict mode, a warning fails the build
 parser = MarkdownIt("commonmark").enable(["table", "strikethrough"])
+
+
+def read_session(text):
+    """Yields the prompt, the lines of the command and the lines of the output for each command of a terminal session."""
+    lines = text.splitlines(keepends=True)
+    while lines:
+        prompt, command, output = PROMPT.match(lines[0]), [], []
+        if prompt:
+            command.append(lines.pop(0)[prompt.end():])
+            while lines and re.search(r"(\\|\||&&)$", command[-1]):
+                command.append(lines.pop(0))
+            for end in HERE_DOCUMENT.findall("".join(command)):
+                while lines and command[-1].strip() != end:
+                    command.append(lines.pop(0))
+        while lines and not PROMPT.match(lines[0]):
+            output.append(lines.pop(0))
+        yield prompt[0] if prompt else "", "".join(command), "".join(output)
+
+
+def render_commands(steps, title, language):
+    """Returns a block of (prompt, command, output) with a button that copies the commands."""
+    code = "".join(f'<span class="prompt">{html.escape(prompt)}</span>{html.escape(command)}<span class="output">{html.escape(output)}</span>'
+                   for prompt, command, output in steps)
+    copied = "".join(command for _, command, _ in steps).rstrip()  # a last newline would run the command at once
+    button = f'<button class="md-clipboard md-icon commands" title="{title}" data-clipboard-text="{html.escape(copied)}"></button>'
+    return f'<pre>{button if copied else ""}<code class="language-{language}">{code}</code></pre>'
+
+
+def render_code(renderer, tokens, i, options, env):
+    """Gives a button of its own to the commands of each machine, and to each example. They must not be pasted together."""
+    text, language = tokens[i].content, tokens[i].info
+    if any(map(PROMPT.match, text.splitlines())):
+        blocks = [render_commands(list(steps), f"Copy the commands for {prompt[:-2]}", "console")
+                  for prompt, steps in itertools.groupby(read_session(text), key=lambda step: step[0])]
+    elif language == "sh" and text.startswith("# "):
+        blocks = [render_commands([(comment, command, "")], "Copy the example", language)
+                  for comment, command in re.findall(r"((?:#.*\n)+)((?:(?!#).*\n)*)", text)]
+    elif language in ("sh", ""):
+        blocks = [render_commands([("", text, "")], "Copy", language)]
+    else:
+        return RendererHTML.fence(renderer, tokens, i, options, env)
+    return f'<div class="session">{"".join(blocks)}</div>\n'
+
+
+parser.add_render_rule("fence", render_code)
+parser.add_render_rule("code_block", render_code)
 
 
 def add_anchors(tokens):
@@ -153,6 +206,28 @@ def on_page_content(_, page, config, files):
     return RELATIVE_LINK.sub(rewrite, content)
 
 
+def on_post_page(output, page, config):
+    """Declares the language of a translation, such as first-cluster.zh-CN.md."""
+    language = re.search(r"\.([a-z]{2}(-[A-Z]{2})?)\.md$", page.file.src_path)
+    return output.replace('<html lang="en"', f'<html lang="{language[1]}"', 1) if language else output
+
+
+def add_messages(index):
+    """Adds the phrases that lead to a section, and the messages that have them. The search needs those for a partly pasted message."""
+    locations = {}
+    for entry in index["docs"]:
+        locations[entry["location"].replace(".html#", ".md#")] = entry["location"]
+        locations.setdefault(entry["location"].partition(".html#")[0] + ".md", entry["location"])
+    phrases = status_messages.phrases()
+    for phrase in phrases:
+        if phrase.section not in locations:
+            log.warning("%s: the manual has no section %s", phrase.place, phrase.section)
+    config = index["config"]  # Material passes only this and the documents to the search
+    config["phrases"] = [[status_messages.pattern(phrase.text), locations.get(phrase.section), phrase.mark == "~"] for phrase in phrases]
+    config["messages"] = [[message.text.replace(status_messages.VALUE, " "), locations[section]] for message in status_messages.messages()
+                          if (section := status_messages.section_of(message, phrases)) in locations]
+
+
 def on_post_build(config):
     """Turns the search index into a script, because a page from file:// may not fetch JSON. Keeps only the entries for sections."""
     path = pathlib.Path(config.site_dir, "search/search_index.json")
@@ -166,5 +241,6 @@ def on_post_build(config):
         page, _, anchor = entry["location"].partition(".html#")
         entry["keywords"] = keywords.get(page, "")
         entry["quotations"] = quoted.get(page, {}).get(anchor, [])
+    add_messages(index)
     path.with_suffix(".js").write_text(f"const searchIndex = {json.dumps(index)};\n")
     path.unlink()

@@ -9,8 +9,10 @@ import time
 import unittest
 import urllib.parse
 
+import docs_messages
 from browser import Browser
 from docs_common import TOP
+from docs_messages import product
 from docs_links import anchors
 
 # Each query, and the page that must be its first result. An anchor names the section that must come first on that page.
@@ -39,6 +41,7 @@ TASKS = {
     "etcd disk is full": "operations/etcd-space.html",
     "upgrade failed": "operations/upgrade-kubernetes.html#if-the-upgrade-stops",
     "how do I move the cluster to another network without losing data": "operations/shutdown-and-move.html",
+    "I deleted /etc/kubernetes": "operations/backup-restore.html#restore-lost-files",
     "集群": "getting-started/first-cluster.zh-CN.html",
 }
 PASTED = {
@@ -72,6 +75,12 @@ PASTED = {
     'failed to set bridge addr: "cni0" already has an IP address different from 10.244.1.1/24': "troubleshooting.html#a-pod-does-not-start",
     "[ERROR Port-10259]: Port 10259 is in use": "troubleshooting.html#a-port-or-the-container-runtime-is-unavailable",
     "[ERROR CRI]: container runtime is not running: output: E0110": "troubleshooting.html#a-port-or-the-container-runtime-is-unavailable",
+    "host3 is unreachable. Check the power, network and triarch-agent.service of host3.": "operations/dead-master.html#check-the-cluster",
+    "host3 is unreachable": "operations/dead-master.html",
+    "has only 109 MiB free": "troubleshooting.html#status-and-agent",
+    "triarch-dns.service is not running": "reference/node-failover.html#if-a-node-keeps-its-endpoints",
+    "so its kubelet evicts pods": "troubleshooting.html#a-pod-does-not-start",
+    "the kubelet loses its Node at its next start": "reference/host-changes.html#repeated-checks",
     "exec /usr/bin/app: exec format error": "reference/bundles.html#repair-a-damaged-image",
 }
 # No page has these messages, although most of their words occur in the manual.
@@ -107,6 +116,43 @@ STEPS = """# Page
 | --- |
 | `x\\|y` |
 """
+
+SESSION = """# Page
+
+```console
+host1# cat >file <<'END'
+host2# is text
+END
+host1# echo "a <b>" \\
+    c |
+    wc -l
+1
+host2$ true
+```
+
+```sh
+# One way
+id -u
+# Another way
+id -g
+```
+"""
+# Of each block of code: its text, the text that a reader can select, what its visible buttons copy, and its language.
+BLOCKS = """[...document.querySelectorAll("article pre")].map(pre => {
+  const code = pre.querySelector("code");
+  getSelection().selectAllChildren(code);
+  return {text: code.textContent, selected: String(getSelection()), language: code.className.replace("language-", ""),
+    page: pre.closest("[data-page]").dataset.page, copied: [...pre.querySelectorAll("button")].filter(button => button.checkVisibility())
+      .map(button => button.dataset.clipboardText ?? document.querySelector(button.dataset.clipboardTarget).textContent)};
+})"""
+
+
+def is_commands(block):
+    """A block without a language may also be a quoted message or a part of a file."""
+    if block["language"]:
+        return block["language"] in ("console", "sh")
+    program = block["text"].split()[0]
+    return program in ("triarch", "kubectl", "cmake", "sudo", "for") or "/" in program or "=" in program or shutil.which(program)
 
 
 def build(top):
@@ -158,6 +204,33 @@ class Reader(Browser):
         return self.evaluate("(line => [line.textContent, ...[...line.querySelectorAll('a')].map(a => a.href)])"
                              "(document.querySelector('.md-search-result__meta'))")
 
+    def search_all(self, queries):
+        """Returns the first result of each query. It asks the worker behind the search box, which saves the time for drawing."""
+        return self.call("Runtime.evaluate", awaitPromise=True, returnByValue=True, expression="""(async queries => {
+          const worker = new Worker(__search.worker), found = [];
+          const ask = message => new Promise((resolve, reject) => {
+            [worker.onmessage, worker.onerror] = [event => resolve(event.data), reject];
+            worker.postMessage(message);
+          });
+          await ask({type: 0, data: searchIndex});
+          for (const data of queries) found.push((await ask({type: 2, data})).data.items[0]?.[0].location ?? "nothing");
+          return found;
+        })(%s)""" % json.dumps(queries))["result"]["value"]
+
+    def click(self, selector, index=0):
+        x, y = self.evaluate(f"(e => (e.scrollIntoView({{block: 'center'}}), (r => [r.x + r.width / 2, r.y + r.height / 2])(e.getBoundingClientRect())))"
+                             f"(document.querySelectorAll({json.dumps(selector)})[{index}])")
+        for kind in "mousePressed", "mouseReleased":
+            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+
+    def press(self, command):
+        self.call("Input.dispatchKeyEvent", type="keyDown", commands=[command])
+
+    def clipboard(self):
+        self.evaluate("window.box = document.body.appendChild(document.createElement('textarea')); box.focus()")
+        self.press("paste")
+        return self.evaluate("box.remove(); box.value")
+
     def close(self):
         self.process.terminate()
         self.process.wait()
@@ -170,6 +243,8 @@ class Site(unittest.TestCase):
         assert result.returncode == 0, result.stdout
         cls.site = shutil.copytree(TOP / "build/site", temporary_directory() / "a copy", symlinks=True)
         cls.pages = {page: page.read_text() for page in cls.site.rglob("*.html") if page.name != "404.html"}
+        cls.reader = Reader(temporary_directory())
+        cls.addClassCleanup(cls.reader.close)
 
     def test_is_self_contained(self):
         self.assertEqual([path for path in self.site.rglob("*") if path.is_symlink()], [])
@@ -195,10 +270,63 @@ class Site(unittest.TestCase):
     def search(self, reader, query):
         return [[url.removeprefix(self.site.as_uri() + "/") for url in page] for page in reader.search(query)]
 
+    def open(self, page):
+        self.reader.open((self.site / page).as_uri())
+        return self.reader
+
+    def test_search_finds_each_message_of_status(self):
+        phrases = product.phrases()
+        wanted = {product.example(message): product.section_of(message, phrases) for message in docs_messages.single_messages()}
+        for message in docs_messages.single_messages():
+            if message.is_warning and not product.matches(text := product.example(message), phrases):
+                wanted[f"warning  host2 [FileRequired]: {text}"] = product.CHECKS
+                if len(re.findall("[A-Za-z]+", text)) < 8:  # only a part of a warning
+                    wanted.pop(text, None)
+        for line in docs_messages.whole_lines() + [f"warning  host2 [{name}]: something new" for name in docs_messages.check_names()]:
+            wanted[line] = next((phrase.section for phrase in product.matches(line, phrases)), None)
+        problems = []
+        for (query, section), found in zip(wanted.items(), self.open("index.html").search_all(list(wanted))):
+            if not section:
+                problems.append(f'no page has "{query}". {docs_messages.REMEDY}')
+            elif found != section.replace(".md", ".html"):
+                problems.append(f'"{query}" finds {found} instead of {section}')
+        print(f"{len(wanted)} messages ... ", end="", flush=True)
+        self.assertEqual(len(problems), 0, "\n" + "\n".join(problems))
+
+    def test_copied_commands_run_in_a_shell(self):
+        # Loading each page would take long, so one page gets the blocks of all.
+        blocks = "".join(f'<div data-page="{page.relative_to(self.site)}">{block}</div>' for page, text in self.pages.items()
+                         for block in re.findall(r'<div class="session">.*?</div>|<pre>.*?</pre>', text, re.S))
+        page = re.sub(r"(<article[^>]*>).*</article>", lambda old: f"{old[1]}{blocks}</article>", self.pages[self.site / "index.html"], flags=re.S)
+        (self.site / "blocks.html").write_text(page)
+        self.open("blocks.html").wait_for("!!document.querySelector('article [data-clipboard-target]')")
+        commands, problems = list(filter(is_commands, self.reader.evaluate(BLOCKS))), []
+        for block in commands:
+            copied = "".join(block["copied"]).strip()
+            shell = subprocess.run(["bash", "-n"], input=copied, capture_output=True, text=True)
+            if len(block["copied"]) != 1 or re.search(r"^\S+[#$] ", copied, re.M) or shell.returncode or shell.stderr:
+                problems.append(f"{block['page']}: the buttons copy {block['copied']}: {shell.stderr}")
+            if block["selected"].strip() != copied:
+                problems.append(f"{block['page']}: the selection is {block['selected']!r}, but the button copies {copied!r}")
+        print(f"{len(commands)} blocks ... ", end="", flush=True)
+        self.assertGreater(len(commands), 150)
+        self.assertEqual(len(problems), 0, "\n" + "\n".join(problems))
+
+    def test_translation_declares_its_language(self):
+        for name, language in ("first-cluster.html", "en"), ("first-cluster.zh-CN.html", "zh-CN"):
+            self.assertIn(f'<html lang="{language}"', self.pages[self.site / "getting-started" / name])
+
+    def test_table_keeps_its_first_column_on_a_phone(self):
+        self.reader.emulate("light", 375)
+        self.addCleanup(self.reader.emulate, "light", 1400)
+        self.open("reference/configuration.html").wait_for("!!document.querySelector('.md-typeset__scrollwrap')")
+        scrolled, left, right = self.reader.evaluate("""(box => (box.scrollLeft = 9999, (r => [box.scrollLeft, r.left, r.right])
+            (box.querySelector("td").getBoundingClientRect())))(document.querySelector("#agentconfiguration ~ .md-typeset__scrollwrap"))""")
+        self.assertGreater(scrolled, 100)
+        self.assertTrue(0 <= left < right < 200, (left, right))
+
     def test_search_works_offline(self):
-        reader = Reader(temporary_directory())
-        self.addCleanup(reader.close)
-        reader.open((self.site / "getting-started/first-cluster.html").as_uri())
+        reader = self.open("getting-started/first-cluster.html")
         for query in UNKNOWN:
             with self.subTest(query):
                 self.assertEqual(self.search(reader, query), [])
@@ -209,6 +337,7 @@ class Site(unittest.TestCase):
             with self.subTest(query):
                 self.assertIn(wanted, self.search(reader, query)[0][:2])
         self.assertNotIn("No page", reader.notice()[0])
+        self.assertLess(len(self.search(reader, "I deleted /etc/kubernetes")), 7)
         for query, wanted in AMBIGUOUS.items():
             with self.subTest(query):
                 self.assertIn(wanted, [page[0] for page in self.search(reader, query)[:3]])
@@ -219,10 +348,11 @@ class Site(unittest.TestCase):
 
 
 class SmallManual(unittest.TestCase):
-    def build(self, **pages):
+    def build(self, messages="", **pages):
         self.top = temporary_directory()
         shutil.copytree(TOP / "packaging/site", self.top / "packaging/site")
         (self.top / "CMakeLists.txt").write_text("project(triarch VERSION 1.2.3 LANGUAGES C)\n")
+        (self.top / "packaging/site/messages.txt").write_text(messages)
         (self.top / "docs").mkdir()
         for name, text in {"README": "# Manual\n\n## Tasks\n\n- [Page](page.md)\n", **pages}.items():
             (self.top / f"docs/{name}.md").write_text(text)
@@ -232,8 +362,22 @@ class SmallManual(unittest.TestCase):
         result = self.build(page=STEPS)
         self.assertEqual(result.returncode, 0, result.stdout)
         text = (self.top / "build/site/page.html").read_text().replace("\n", "")
-        self.assertIn("host1# join &lt;TOKEN&gt;</code></pre></li><li><p>Choose:</p><ul><li>one</li></ul></li></ol>", text)
+        self.assertIn("join &lt;TOKEN&gt;<span class=\"output\"></span></code></pre></div></li><li><p>Choose:</p><ul><li>one</li></ul></li></ol>", text)
         self.assertIn("<td><code>x|y</code></td>", text)
+
+    def test_clipboard_gets_only_commands(self):
+        result = self.build(page=SESSION)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        reader = Reader(temporary_directory())
+        self.addCleanup(reader.close)
+        reader.open((self.top / "build/site/page.html").as_uri())
+        commands = ["cat >file <<'END'\nhost2# is text\nEND\necho \"a <b>\" \\\n    c |\n    wc -l", "true", "id -u", "id -g"]
+        for i, wanted in enumerate(commands):
+            reader.click("button.commands", i)
+            self.assertEqual(reader.clipboard(), wanted)
+        reader.evaluate("getSelection().selectAllChildren(document.querySelector('.session'))")
+        reader.press("copy")
+        self.assertEqual(list(filter(None, reader.clipboard().splitlines())), "\n".join(commands[:2]).splitlines())
 
     def test_header_names_the_version(self):
         result = self.build(page="# Page\n")
@@ -242,7 +386,7 @@ class SmallManual(unittest.TestCase):
         self.assertIn("triarch 1.2.3 manual", header)
 
     def test_mistakes_fail_the_build(self):
-        result = self.build(page="# Page\n\nGive <NAME> to [it](missing.md).\n", orphan="# Orphan\n")
+        result = self.build(page="# Page\n\nGive <NAME> to [it](missing.md).\n", orphan="# Orphan\n", messages="= page.md#gone\nis down\n")
         self.assertNotEqual(result.returncode, 0)
-        for message in "<NAME> would be invisible", "missing.md leads to no file", "orphan.md is not in the menu":
+        for message in "<NAME> would be invisible", "missing.md leads to no file", "orphan.md is not in the menu", "no section page.md#gone":
             self.assertIn(message, result.stdout)

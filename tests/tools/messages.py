@@ -3,30 +3,26 @@
 
 usage: messages.py PAGE C-FILE...
 
-A message is the first cell of a table row. <name> in it stands for one printf conversion.
+The first cell of a table row has one or more messages. <name> in it stands for one printf conversion.
 """
 import re
 import sys
 from pathlib import Path
 
-STRING = r'"(?:[^"\\\n]|\\.)*"'
-# Comments and character constants are matched too, so that quotes inside them start no string.
-TOKEN = re.compile(rf"/\*.*?\*/|//[^\n]*|'(?:[^'\\\n]|\\.)+'|((?:{STRING}\s*)+)", re.DOTALL)
-CONVERSION = re.compile(r"%[-+#0-9.*]*[hlzj]*[cdfgisux]")
-VALUE = "\0"
+sys.dont_write_bytecode = True  # the files of packaging/ determine the version
+sys.path.append(str(Path(__file__).resolve().parents[2] / "packaging/site"))
+from status_messages import VALUE, literals  # noqa: E402
 
 
 def strings(source):
     """Yields the strings of a C file, with adjacent literals joined."""
-    for literals in filter(None, TOKEN.findall(source)):
-        joined = "".join(literal[1:-1] for literal in re.findall(STRING, literals))
-        yield CONVERSION.sub(VALUE, joined.replace('\\"', '"'))
+    return (text for _, text in literals(source))
 
 
 def messages(page):
     section = page.partition("\n## Messages of triarch\n")[2].partition("\n## ")[0]
     cells = re.findall(r"^\| (.*?) \|", section, re.MULTILINE)
-    return [cell.strip("`") for cell in cells if cell not in ("message", "---")]
+    return [text for cell in cells if cell not in ("message", "---") for text in cell.strip("`").split("`, `")]
 
 
 def main(page, *files):

@@ -5,5 +5,5 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 export TRIARCH=${TRIARCH:-$PWD/../../build/release/triarch}
-[ $# -gt 0 ] || set -- docs_links docs_paths docs_commands docs_examples docs_reference docs_remedies
+[ $# -gt 0 ] || set -- docs_links docs_paths docs_commands docs_examples docs_reference docs_remedies docs_messages
 exec /usr/bin/python3 -B -m unittest -v "$@"

@@ -19,9 +19,30 @@ function searchWorker() {
   const escape = text => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
   const withoutNumbers = words => words.filter(word => !/^\d+$/.test(word));
   const sum = numbers => numbers.reduce((a, b) => a + b, 0);
-  const frequency = term => sections.filter(section => count(section.body, term)).length;
+  const frequency = term => sections.filter(section => section.body.includes(" " + term)).length;
   const rarity = term => Math.log(1 + sections.length / (1 + frequency(term)));
-  let sections;
+  // status_messages.py has the same function.
+  const plainWords = text => text.toLowerCase().match(/[a-z]+|\d+|\]:/g) ?? [];
+  let sections, phrases, messages;
+
+  // Returns the locations of the phrases in the query. messages.txt explains their order.
+  function byPhrase(query) {
+    const text = ` ${plainWords(query).join(" ")} `;
+    return phrases.map(phrase => ({ ...phrase, at: text.search(phrase.pattern) })).filter(({ at }) => at >= 0)
+      .sort((a, b) => a.isGeneral - b.isGeneral || (a.isGeneral ? b.at - a.at : a.at - b.at)).map(({ location }) => location);
+  }
+
+  // Returns the location of the message that has most of the query, apart from its values.
+  function byMessage(query) {
+    const words = plainWords(query.replace(/\S*[\d/]\S*/g, " "));
+    let best, most = Math.max(4, 0.75 * words.length) - 0.5;
+    for (const { text, location } of messages) {
+      const startsPair = i => text.includes(` ${words[i]} ${words[i + 1]} `);
+      const shared = words.filter((_, i) => startsPair(i) || startsPair(i - 1)).length - text.length / 1e4; // prefers a short one
+      if (shared > most) [best, most] = [location, shared];
+    }
+    return best ? [best] : [];
+  }
 
   // Ignores the addresses in a pasted message, whose digits would match the manual's figures. An address alone is searched for.
   function wordsOf(query) {
@@ -88,21 +109,37 @@ function searchWorker() {
     return `${escape(before)}<mark>${escape(match[0])}</mark>${escape(text.slice(match.index + match[0].length))}`;
   }
 
-  // Returns a list of sections for each page, best first. Material needs the top of the page in each list.
-  // Returns nothing for a message that no page has, because pages that share a few of its words would mislead the reader.
-  function search(query) {
-    const words = wordsOf(query);
+  // Returns the relevant sections, best first. Returns nothing for a message that no page has, because pages that share a few of its
+  // words would mislead the reader.
+  function byWords(query, words) {
     const quoting = new Set(sections.filter(section => quotes(section, words)));
     const isUnknown = isMessage(query, words) && !quoting.size && !sections.some(section => mentions(section, words));
     if (!words.length || isUnknown) return [];
     const terms = termsOf(words);
     const bonus = section => quoting.has(section) && words.length > 4 ? 3 : 1;
     const ranked = sections.map(section => ({ ...section, score: score(section, terms) * bonus(section) })).sort((a, b) => b.score - a.score);
-    const isRelevant = section => section.score > ranked[0].score / 5;
-    const result = ({ isTop, page, location, title, text, score }) =>
+    return ranked.filter(section => section.score > ranked[0].score / 5);
+  }
+
+  // The sections of one of triarch's own messages come first. A few others follow if the query may just as well be keywords.
+  function rank(query, words) {
+    const exact = byPhrase(query);
+    const own = [...new Set(exact.length ? exact : byMessage(query))].map(location => sections.find(section => section.location == location));
+    if (!own.length) return byWords(query, words);
+    const others = words.length > 5 ? [] : byWords(query, words).filter(other => !own.some(section => section.location == other.location));
+    return [...own.map((section, i) => ({ ...section, score: 1e6 - i, isOwn: true })), ...others.slice(0, 5)];
+  }
+
+  // Returns a list of sections for each page, best first. Material needs the top of the page in each list.
+  function search(query) {
+    const words = wordsOf(query), ranked = rank(query, words), isOwn = ranked[0]?.isOwn;
+    const terms = isOwn ? words.slice(1).map((word, i) => `${words[i]} ${word}`).map(term => ({ term, weight: term.length })) : termsOf(words);
+    const result = ({ isTop, page, location, title, text, score = 0 }) =>
       ({ location: isTop ? page : location, title, text: excerpt(text, terms), score, terms: {} });
-    const pages = new Set(ranked.filter(isRelevant).map(section => section.page));
-    return [...pages].map(page => ranked.filter(section => section.page == page && (section.isTop || isRelevant(section))).map(result));
+    return [...new Set(ranked.map(section => section.page))].map(page => {
+      const found = ranked.filter(section => section.page == page);
+      return (found.some(section => section.isTop) ? found : [...found, sections.find(section => section.page == page)]).map(result);
+    });
   }
 
   // A single word in code, such as a path, an option or a module, occurs in many messages. It counts only if it is a name in camel case.
@@ -121,6 +158,8 @@ function searchWorker() {
   onmessage = ({ data: message }) => {
     if (message.type == SETUP) {
       sections = message.data.docs.map(prepare);
+      phrases = message.data.config.phrases.map(([pattern, location, isGeneral]) => ({ pattern: RegExp(pattern), location, isGeneral }));
+      messages = message.data.config.messages.map(([text, location]) => ({ text: ` ${plainWords(text).join(" ")} `, location }));
       postMessage({ type: READY });
     } else {
       postMessage({ type: RESULT, data: { items: sections ? search(message.data) : [] } });

@@ -21,8 +21,8 @@ SOURCES = """cli/status/*.c cli/change/summary.c failover/status/verdict*.c fail
 # The texts of these calls go elsewhere: to the metrics, the status page or the log. Or they are compared, or are commands.
 ELSEWHERE = re.compile(r"report_metric_\w+|html\w*|agent_note|log_\w+|strn?cmp|strstr|\w*usage\w*|node_findings_remedy")
 # A sentence that begins like this belongs to the message before it.
-ADVICE = re.compile(r"(also|add|after|allow|change|check|compare|correct|create|delete|fix|follow|for|free|give|if|install|mount|only if|"
-                    r"otherwise|put|raise|remove|request|restore|run|see|set|start|stop|then|to|use|wait|when)[ ,](?!in use|is )", re.I)
+ADVICE = re.compile(r"(also|add|after|allow|change|check|compare|correct|create|delete|enlarge|fix|follow|for|free|give|if|install|mount|only if|"
+                    r"otherwise|put|raise|read|remove|request|restart|restore|run|see|set|start|stop|then|to|use|wait|when)[ ,](?!in use|is )", re.I)
 
 Message = collections.namedtuple("Message", "place text is_warning")  # is_warning: of a repeated check
 Phrase = collections.namedtuple("Phrase", "place text section mark")  # messages.txt explains the marks
@@ -74,10 +74,10 @@ def messages():
     return found
 
 
-def indexed_phrases():
+def index_lines():
     section = None
     for number, line in enumerate((TOP / INDEX).read_text().splitlines(), 1):
-        mark, text = re.match(r"(?:([=~?]) )?(.*)", line).groups("")
+        mark, text = re.match(r"(?:([=~?-]) )?(.*)", line).groups("")
         if mark == "=":
             section = text
         elif text and not text.startswith("#"):
@@ -101,7 +101,7 @@ def phrases():
             for place, anchor, text in first_cells("troubleshooting.md", "Messages of triarch")]
     checks = [Phrase(place, f"[{name.replace('NAME', '<name>')}]:", CHECKS, "~")
               for place, _, name in first_cells(CHECKS.partition("#")[0], "Repeated checks")]
-    return rows + checks + list(indexed_phrases())
+    return rows + checks + [phrase for phrase in index_lines() if phrase.mark != "-"]
 
 
 def words(text):

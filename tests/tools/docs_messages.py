@@ -6,20 +6,7 @@ import messages  # also makes status_messages importable
 import status_messages as product
 from docs_common import TOP
 
-# Texts that are printed only as a part of another message, errors of the command line or the log, and texts that are read instead of printed.
-PARTS = {
-    "its time source", "the API server's clock", "the clock of", "; last update 17 min ago", "the last change", "has no leader",
-    "17; this member is 17", "17, 17 in use, 17 quota", "and 17 more file", "until the VIP works", "It is 17Ready, and", "no response, and a",
-    "not checked yet", "cannot be read", "response is too large", "on each master", "out of memory", "its certificate is not valid",
-    "the connection fails", "it does not respond", "requests time out", "the connection is refused", "the assigned address",
-    "out of service", ", and 1717 more need attention", "The drain of 17 17: 17.", "is not running", "does not exist", "the API server",
-    "expired 17 day ago", "expire in 17 day", "expires in 17 day", "not healthy (HTTP 17)", "(holds the VIP)",
-    "` on each master. Otherwise: 17", "invalid root directory", "failed to write the certificate expiry dates",
-    "status: --clock-step cannot be combined with --check or -o json",
-    "WHY THE VIP DOES NOT GO THERE", "CAUSE OF THE RANK", "`triarch status` on each node", "`triarch status` as root to check",
-    "hostPath type check failed", "Could not process manifest file", "Error syncing pod", "Failed to admit pod", "Predicate failed on Pod",
-}
-# Lines that the program puts together from such parts.
+# Lines that the program puts together from parts that are too short to be recognized.
 COMPOSED = [
     "problem  kube-scheduler is not running on host2. Check `triarch logs kube-scheduler kubelet`.",
     "cause    kube-apiserver keeps exiting: error creating storage factory",
@@ -42,8 +29,13 @@ COMPOSED = [
 REMEDY = f'Add a row to "Messages of triarch" in docs/troubleshooting.md, or a line to {product.INDEX}'
 
 
+def spelled(message):
+    return message.text.replace(product.VALUE, "<value>")
+
+
 def single_messages():
-    return [message for message in product.messages() if product.example(message) not in PARTS]
+    parts = {phrase.text for phrase in product.index_lines() if phrase.mark == "-"}
+    return [message for message in product.messages() if spelled(message) not in parts]
 
 
 def whole_lines():
@@ -68,8 +60,7 @@ class Messages(unittest.TestCase):
         self.phrases = product.phrases()
 
     def assert_none(self, problems):
-        if problems:
-            self.fail("\n" + "\n".join(problems))
+        self.assertEqual(len(problems), 0, "\n" + "\n".join(problems))
 
     def test_sources_are_found(self):
         self.assert_none([f"status_messages.py: no file matches {pattern}" for pattern in product.SOURCES if not any((TOP / "agent").glob(pattern))])
@@ -78,8 +69,8 @@ class Messages(unittest.TestCase):
         self.assertGreater(len(check_names()), 20)
 
     def test_each_message_has_a_section(self):
-        self.assert_none([f'{message.place}: no page has "{message.text.replace(product.VALUE, "<value>")}". {REMEDY}. '
-                          f'If it is only a part of a message, add "{product.example(message)}" to PARTS in tests/tools/docs_messages.py'
+        self.assert_none([f'{message.place}: no page has "{spelled(message)}". {REMEDY}. '
+                          "If it is only a part of a message, add it there after a dash"
                           for message in single_messages() if not product.section_of(message, self.phrases)])
 
     def test_each_verdict_has_a_section_for_its_cause(self):
@@ -97,5 +88,5 @@ class Messages(unittest.TestCase):
         literals = [text for path in product.source_files() for text in messages.strings(path.read_text())]
         texts = "\n".join(map(product.words, [*literals, *map(product.example, product.messages()), *whole_lines()]))
         self.assert_none([f'{phrase.place}: no message has "{phrase.text}" any more. Correct or delete the line'
-                          for phrase in product.indexed_phrases()
-                          if phrase.mark != "?" and not phrase.text.startswith("[") and not re.search(product.pattern(phrase.text), texts)])
+                          for phrase in product.index_lines()
+                          if phrase.mark not in ("?", "-") and not phrase.text.startswith("[") and not re.search(product.pattern(phrase.text), texts)])

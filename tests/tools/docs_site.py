@@ -77,7 +77,7 @@ PASTED = {
     "[ERROR CRI]: container runtime is not running: output: E0110": "troubleshooting.html#a-port-or-the-container-runtime-is-unavailable",
     "host3 is unreachable. Check the power, network and triarch-agent.service of host3.": "operations/dead-master.html#check-the-cluster",
     "host3 is unreachable": "operations/dead-master.html",
-    "has only 109 MiB free": "troubleshooting.html#status-and-agent",
+    "has only 109 MiB free": "operations/etcd-space.html",
     "triarch-dns.service is not running": "reference/node-failover.html#if-a-node-keeps-its-endpoints",
     "so its kubelet evicts pods": "troubleshooting.html#a-pod-does-not-start",
     "the kubelet loses its Node at its next start": "reference/host-changes.html#repeated-checks",

@@ -3,7 +3,7 @@
 
 usage: messages.py PAGE C-FILE...
 
-A message is the first cell of a table row. <name> in it stands for one printf conversion.
+The first cell of a table row has one or more messages. <name> in it stands for one printf conversion.
 """
 import re
 import sys
@@ -22,7 +22,7 @@ def strings(source):
 def messages(page):
     section = page.partition("\n## Messages of triarch\n")[2].partition("\n## ")[0]
     cells = re.findall(r"^\| (.*?) \|", section, re.MULTILINE)
-    return [cell.strip("`") for cell in cells if cell not in ("message", "---")]
+    return [text for cell in cells if cell not in ("message", "---") for text in cell.strip("`").split("`, `")]
 
 
 def main(page, *files):

@@ -140,6 +140,7 @@ def wait_for_text(browser, url, expected):
 
 
 def check_state(browser, url, directory, name, expected):
+    browser.call("Page.bringToFront")  # a covered window draws no screenshot
     faults = wait_for_text(browser, url, expected)
     (directory / f"{name}.html").write_text(fetch(url))
     for scheme, width in VIEWS:

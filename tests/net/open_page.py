@@ -100,6 +100,7 @@ class OpenPage:
         events = self.tabs["events"]
         events.call("Emulation.setDeviceMetricsOverride", width=1120, height=250, deviceScaleFactor=1, mobile=False)
         events.evaluate(COMPARE)
+        events.evaluate("document.head.append(document.createElement('style'))")  # as a browser extension does
         events.click("Show all")
         if not until(lambda: events.look()["events"] > 8):
             return [f"not all events: {events.look()}"]
@@ -169,6 +170,12 @@ class OpenPage:
         self._screenshots("paused")
         tab.click("Resume them")
         return faults + self._wait({"plain": lambda: tab.is_current(node)}, LIMIT_S)
+
+    def reloads(self, node):
+        """Makes the open page look like that of another release."""
+        tab = self.tabs["anchor"]
+        tab.evaluate("window.isOld = true; document.querySelector('#script').remove()")
+        return self._wait({"anchor": lambda: tab.is_current(node) and tab.evaluate("!window.isOld")}, LIMIT_S)
 
     def freezes(self):
         """A browser freezes a tab to save energy."""

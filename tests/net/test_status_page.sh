@@ -91,6 +91,7 @@ check_tunnel() {
 	open_page "is opened through ssh" open
 	open_page "says that it is out of date while it is paused" pauses host1
 	open_page "and when its tab is frozen" freezes
+	open_page "loads the page of another release as a whole" reloads host1
 	open_page "stays current, also in a throttled background tab" stays_current host1 70
 	open_page "updates itself without JavaScript" open_without_script host1
 

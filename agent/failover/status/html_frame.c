@@ -97,7 +97,9 @@ static void head(FILE *f, const struct html_view *v) {
                      REFRESH_S, html_url(v->query).v);
         html(f, "<title>%s · triarch</title>\n<link rel=\"icon\" href=\"" ICON "\">\n",
              v->report->config->node_name, GRAY, GRAY);
-        fprintf(f, "<style>%s</style>\n<script type=\"module\">%s</script></head>\n", style_sheet, script);
+        fprintf(f,
+                "<style id=\"style\">%s</style>\n<script id=\"script\" type=\"module\">%s</script></head>\n",
+                style_sheet, script);
 }
 
 static void header(FILE *f, const struct html_view *v) {

@@ -72,7 +72,8 @@ function update(node, wanted) {
 
 // ---- requests
 
-const programOf = page => [...page.querySelectorAll("head > :is(style, script)")].map(node => node.textContent).join();
+// A browser extension may have added other style sheets.
+const programOf = page => [...page.querySelectorAll("#style, #script")].map(node => node.textContent).join();
 
 function accept(page, time) {
   if (programOf(page) != programOf(document)) return location.reload(); // another release of triarch answers now

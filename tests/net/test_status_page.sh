@@ -1,7 +1,7 @@
 #!/bin/bash
 # The status page of host1 in Chromium, while three masters go through the states that matter. The agents, their etcd members
 # and triarch-watch.service are real; the API servers are stand-ins. Also: the metrics for other machines, and `triarch status`
-# with a disabled etcd check. Screenshots go to build/log/status-page; the case "screenshots" adds those in dark mode and
+# with a disabled etcd check. Screenshots go to build/log/status-page*; the case "screenshots" adds those in dark mode and
 # at narrow widths. In the case "tunnel", the page stays open behind `ssh -L` while its master loses power.
 # Level: ci, timed
 # Case screenshots: long, timed

@@ -78,7 +78,8 @@ static bool is_complete(const struct status_addons *addons, const struct config 
         bool lacks_manifests = c->manifests.n || c->bundle.manifests;
 
         for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++) {
-                if (!strcmp(a->health.name, "flannel") && !a->policies_counted)
+                if (!strcmp(a->health.name, "flannel") && a->health.state != ADDON_FAILING &&
+                    !a->policies_counted)
                         return false;
                 lacks_manifests &= !a->manifests;
         }
@@ -110,7 +111,9 @@ static void ask_api_server(struct status *s, struct config *c) {
         if (r >= 0)
                 s->found.capacity = capacity;
         status_addons_collect(c, &s->found.addons);
-        if (is_complete(&s->found.addons, c))
+        if (s->found.addons.access.state == FACT_BAD) /* is reported once, with its remedy */
+                *capacity_fact = *addons_fact = fact_good();
+        else if (is_complete(&s->found.addons, c))
                 *addons_fact = fact_good();
         else if (r >= 0)
                 *addons_fact = status_fact_failed("a request to this master's API server has failed. If that "

@@ -179,6 +179,8 @@ class File(Thing):
             self.mention = "triarch-watch"
 
     def exists(self):
+        if self.name.startswith("/var/lib/etcd"):  # an etcd that restarts creates the empty directories
+            return self.master.run("ls /var/lib/etcd/member/wal/*.wal")[0]
         return self.master.run(f"test -e {self.path}")[0]
 
     def remove(self):

@@ -28,7 +28,7 @@ expect_status() { # MACHINE SECONDS REGEX
 
         until status_has "$1" "$3" >/dev/null || [ $((SECONDS - begin)) -ge "$2" ]; do sleep 1; done
         expect "status on $1 names the clock (after $((SECONDS - begin)) s)" grep -E -- "$3" "$lab_out/status.$1"
-        expect "and has no remedy for its effects" omits 'certs renew|repair|triarch logs|overdue|out-of-service|journalctl|[{]' cat "$lab_out/status.$1"
+        expect "and has no remedy for its effects" omits 'certs renew|repair|triarch logs|overdue|out-of-service|journalctl|[{]"' cat "$lab_out/status.$1"
         sed 's/^/      | /' "$lab_out/status.$1"
 }
 

@@ -133,11 +133,11 @@ measure_saves() {
 		done
 	done
 	row "save of $(du -m /var/lib/etcd/member/snap/db | cut -f1) MiB, median of 5" release build ratio
-	compare_saves seconds '$1'
-	compare_saves "seconds of CPU" '$2 + $3'
+	compare_saves seconds wall
+	compare_saves "seconds of CPU" cpu
 }
-median_save() { awk "{ print $2 }" "$dir/saves.$1" | sort -n | sed -n 3p; } # NAME COLUMNS
-compare_saves() { # TITLE COLUMNS
+median_save() { awk -v kind="$2" '{ print kind == "wall" ? $1 : $2 + $3 }' "$dir/saves.$1" | sort -n | sed -n 3p; } # NAME KIND
+compare_saves() { # TITLE KIND
 	local before after
 	before=$(median_save release "$2") after=$(median_save build "$2")
 	row "$1" "$before" "$after" "$(awk "BEGIN { printf \"%.2f\", $after / $before }")"

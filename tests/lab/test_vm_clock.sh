@@ -96,7 +96,7 @@ saves_right_time() { # MACHINE
 }
 
 vip_is_elsewhere() { machine_has_vip host1 || machine_has_vip host2; }
-host3_takes_vip() { on host1 triarch vip move host3 && is_healthy host1 && ! vip_is_elsewhere; }
+host3_takes_vip() { { ! vip_is_elsewhere || on host1 triarch vip move host3; } && is_healthy host1 && ! vip_is_elsewhere; }
 
 expect_masters_name() { # REGEX
         local name

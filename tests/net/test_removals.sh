@@ -78,11 +78,11 @@ sed -i '/^proxy:/,+1d; /^kind: ClusterConfiguration/a proxy: {disabled: true}' $
 silent "the setting accepts it" kube-proxy
 
 section="CA key"
-mv $pki/ca.key "$dir"
+mv "$pki/ca.key" "$dir"
 named "is named" "CAKey.*$pki/ca.key is missing.*add the line CAKey"
 echo CAKey >>$ignored
 silent "unless that is accepted" CAKey
-mv "$dir/ca.key" $pki
+mv "$dir/ca.key" "$pki"
 
 section=kubelet
 restores() { # WHAT REGEX FILE
@@ -104,7 +104,7 @@ eventually "and published for the other masters" prints_line 'StaticPod.*etcd.ya
 mv "$dir/etcd.yaml" /etc/kubernetes/manifests
 
 section="admin.conf"
-mv $KUBECONFIG "$dir" # as on a master that has joined
+mv "$KUBECONFIG" "$dir" # as on a master that has joined
 KUBECONFIG=$dir/super-admin.conf
 for object in clusterrolebinding/kubeadm:cluster-admins clusterrole/cluster-admin; do
 	must kubectl delete $object

@@ -208,14 +208,14 @@ static void test_only_the_latest_refusal_counts(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
                 add_first_node(SET);
                 script_add_list(&script, DB_0 "," DB_1);
-                script_add_json(&script,
-                                "{'metadata': {}, 'items': [" EVENT("pods db-2 is forbidden: exceeded quota: "
-                                                                    "q") "," EVENT(
-                                        "failed calling webhook \\u001b") "]}",
-                                time_text((struct timespec){ .tv_sec = time(NULL) - rows[i].quota_age_s },
-                                          quota),
-                                time_text((struct timespec){ .tv_sec = time(NULL) - rows[i].webhook_age_s },
-                                          webhook));
+                script_add_json(
+                        &script,
+                        "{'metadata': {}, 'items': [" EVENT(
+                                "pods db-2 is forbidden: exceeded quota: "
+                                "q") "," EVENT("failed calling webhook \\u001b") "]}",
+                        time_text((struct timespec){ .tv_sec = time(NULL) - rows[i].quota_age_s }, quota),
+                        time_text((struct timespec){ .tv_sec = time(NULL) - rows[i].webhook_age_s },
+                                  webhook));
                 assert_int_equal(survey(*state, 1), 0);
                 assert_string_equal(database()->refusal, rows[i].refusal);
                 assert_int_equal(database()->over_quota, i == 0);

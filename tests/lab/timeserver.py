@@ -78,7 +78,10 @@ def main():
         except (ValueError, IndexError) as error:  # half-written: the writer is about to finish
             print(f"{path}: {error}", file=sys.stderr, flush=True)
             continue
-        sock.sendto(reply(request, received_at(ancillary), offset, one_way), peer)
+        try:
+            sock.sendto(reply(request, received_at(ancillary), offset, one_way), peer)
+        except OSError as error:  # a test has cut the route, and may restore it
+            print(f"{peer[0]}: {error}", file=sys.stderr, flush=True)
 
 
 main()

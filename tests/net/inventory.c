@@ -22,7 +22,7 @@ static void print_files(const struct config *c) {
         const struct pki_params p = leaves_params("", c);
         static const char *const own[] = {
                 TRIARCH_CONFIG_FILE, TRIARCH_MEMBERS_FILE, TRIARCH_MEMBER_ID,        TRIARCH_MASTER_ID,
-                TRIARCH_CLUSTER_UID, TRIARCH_VIP_KEY,      TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_SNAPSHOT_DIR,
+                TRIARCH_CLUSTER_UID, TRIARCH_VIP_KEY,      TRIARCH_VIP_ENVELOPE_KEY, (TRIARCH_SNAPSHOT_DIR),
                 TRIARCH_SOCKET,      (NODE_FINDINGS_FILE), (PKI_KUBELET_CURRENT),    (KUBE_ETCD_DIR "/member")
         };
         char path[PATH_MAX];

@@ -367,7 +367,8 @@ machine_run() {
         )
 }
 
-# systemd-nspawn exits with 133 when its machine reboots. The name is then added to $lab_state/reboots.
+# systemd-nspawn exits with 133 when its machine reboots. The name is then added to $lab_state/reboots, and the machine stays off while
+# $lab_state/firmware exists.
 machine_start() {
         if machine_is_vm "$1"; then
                 vm_start "$1"
@@ -379,6 +380,7 @@ machine_start() {
                 until machine_run "$1" || [ $? != 133 ]; do
                         echo "$1" >>"$lab_state/reboots"
                         ip link delete "vb-$1" || true # the kernel removes the old network namespace some time later
+                        while [ -e "$lab_state/firmware" ]; do sleep 0.2; done
                 done
         ) </dev/null >>"$lab_out/$1.console" 2>&1 &
         disown

@@ -57,7 +57,8 @@ timed on "$name" systemctl start triarch-snapshot.service
 expect "$name: the snapshot's service makes one, in its sandbox" [ "$status" = 0 ]
 expect "$name: it is whole" on "$name" sh -c 'triarch snapshot check "$(ls /var/lib/triarch/snapshots/*.zst | tail -n 1)"'
 expect "$name: so is its copy" on "$name" sh -c 'triarch snapshot check /srv/copies/*.sealed --key /root/snapshot.key'
-on "$name" sh -c 'mv /root/before.yaml /etc/triarch/config.yaml; rm -r /srv/copies /var/lib/triarch/snapshots /root/snapshot.key'
+on "$name" sh -c 'mv /root/before.yaml /etc/triarch/config.yaml; rm -r /srv/copies /var/lib/triarch/snapshots /root/snapshot.key
+        systemctl start triarch-snapshot.service'
 
 # Who may look, and read no key.
 name=${machines[0]}

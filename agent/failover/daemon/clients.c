@@ -123,7 +123,7 @@ static int list_server(struct job *j, const struct vrrp_endpoint *server, struct
                                             (size_t)(MAX_CLIENTS - served));
         /* Without the kernel's module, the others are still worth a reset, and the rules must stay. */
         j->needs_rules |= forwarded != 0;
-        return add_pages(&j->pages, server, clients, (size_t)(served + MAX(forwarded, 0)));
+        return add_pages(&j->pages, server, clients, (size_t)served + (size_t)MAX(forwarded, 0));
 }
 
 static int list(void *arg) {

@@ -114,7 +114,7 @@ static void log_pause(struct agent *a, uint64_t now_us) {
                 note(a, LOG_WARNING,
                      "paused the resets of pods' connections for %u min, because a hang followed the pods "
                      "from one API server to the next. Look for a pod that overloads the API",
-                     (unsigned)howmany(left_us, 60 * 1000000));
+                     (unsigned)howmany(left_us, UINT64_C(60000000)));
         else if (!left_us && t->pause_logged)
                 note(a, LOG_NOTICE, "resumed the resets of pods' connections");
         t->pause_logged = left_us > 0;

@@ -76,7 +76,7 @@ static void rollout_metrics(FILE *f, const struct summary *s) {
 
 /* The alerts excuse the holder's faults, so a record that may be out of date names no holder. */
 static void lock_holder_metric(FILE *f, const struct summary *s, time_t now) {
-        if (!*s->lock_holder || llabs(now - s->checked_s) > 2 * SUMMARY_STALE_S)
+        if (!*s->lock_holder || llabs(now - s->checked_s) > 2LL * SUMMARY_STALE_S)
                 return;
         report_metric_head(f, "maintenance_lock_holder_info", "gauge",
                            "Always 1; the labels give the holder of the maintenance lock and its step.");

@@ -112,8 +112,8 @@ static bool crash_loops(const json_t *container) {
             !time_in(before, "startedAt"))
                 return false;
         return time_in(run, "startedAt") - time_in(before, "finishedAt") >= BACK_OFF_MAX_S &&
-               time_in(run, "finishedAt") - time_in(run, "startedAt") < 2 * BACK_OFF_MAX_S &&
-               time_in(before, "finishedAt") - time_in(before, "startedAt") < 2 * BACK_OFF_MAX_S;
+               time_in(run, "finishedAt") - time_in(run, "startedAt") < (time_t)2 * BACK_OFF_MAX_S &&
+               time_in(before, "finishedAt") - time_in(before, "startedAt") < (time_t)2 * BACK_OFF_MAX_S;
 }
 
 static void parse_containers(struct survey_pod *pod) {

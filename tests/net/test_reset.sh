@@ -210,7 +210,7 @@ last_master() {
 	echo y >&"$answers"
 	check "the late answer finds nothing to do" wait "${pid[prompt]}"
 	check "and leaves the operator's CA" grep -qF -- "$ca_key" "$dir/a1/etc/kubernetes/pki/ca.key"
-	check "the last snapshot is complete" "$triarch" snapshot check "$dir/a1/$snapshots"/*-extra-*.zst
+	check "the last snapshot is complete" "$triarch" snapshot check "$(printf '%s\n' "$dir/a1/$snapshots"/*-extra-*.zst | tail -n 1)"
 	check "etcd's directory is free for the next init" test ! -e "$dir/a1/var/lib/etcd"
 }
 

@@ -40,11 +40,13 @@ HARMLESS = {
     r"key /triarch/enroll/positions": "it only keeps two concurrent joins from getting the same priority",
     r"key /triarch/(upkeep/(node|leaves)/.*|declared/outline)": "only for display; written again by the next maintenance",
     r"key /triarch/upkeep/(turn|absence)": "without the key, the lock is free and no node is out, as they are between two steps",
-    r"key /triarch/(declared/(state|workers)|workers/state)": "the masters' files become generation 1, as in a new cluster; `config undo` is lost",
+    r"key /triarch/declared/state": "the masters' files become generation 1, as in a new cluster; `config undo` is lost",
+    r"key /triarch/declared/workers": "it has the options of the last rollout, and the next one sets its own",
+    r"file /var/lib/triarch/images\.lock": "the next command creates it",
 }
 # These are only waited for, so they overlap with the rest.
-PUT_BACK = (r"object \S+ \S+ triarch-.*|key /triarch/vip/.*|file /run/triarch-watch/.*"
-            r"|file /etc/triarch/(members\.json|vip\.box\.key|cluster\.uid|master\.id)")
+PUT_BACK = (r"object (?!Secret|ConfigMap \S+ triarch-images)\S+ \S+ triarch[-:].*|key /triarch/(vip/.*|workers/state|declared/images)"
+            r"|file /run/triarch-watch/.*|file /etc/triarch/(members\.json|services\.json|vip\.box\.key|cluster\.uid|master\.id)")
 # These stop a master's etcd or agent, or concern all masters, so nothing else is removed meanwhile.
 ALONE = [
     "object ClusterRoleBinding - kubeadm:cluster-admins", "file /etc/kubernetes/manifests/etcd.yaml",
@@ -58,7 +60,8 @@ HOST_FILES = ["/etc/sysctl.d/99-triarch.conf", "/etc/sysctl.d/00-0-triarch-inoti
 # The contents of these belong to another program, or go with their directory.
 COVERED = r"/var/lib/(etcd/member|triarch-agent|triarch/[^/]+)/.*|/var/lib/kubelet/(?!config\.yaml|kubeadm-flags|instance-config).*"
 SYSTEM_DIRS = r"/|/(etc|run|var|var/lib)|/etc/(systemd(/system)?|sysctl\.d|modules-load\.d)|.*\.wants|/run/triarch"
-GROUPS = {"Role": "rbac.authorization.k8s.io", "Binding": "rbac.authorization.k8s.io", "Deployment": "apps", "DaemonSet": "apps",
+GROUPS = {"Policy": "admissionregistration.k8s.io", "PolicyBinding": "admissionregistration.k8s.io",
+          "Role": "rbac.authorization.k8s.io", "Binding": "rbac.authorization.k8s.io", "Deployment": "apps", "DaemonSet": "apps",
           "Lease": "coordination.k8s.io", "FlowSchema": "flowcontrol.apiserver.k8s.io", "EndpointSlice": "discovery.k8s.io"}
 ETCDCTL = ("ETCDCTL_API=3 etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/kubernetes/pki/etcd/ca.crt "
            "--cert /etc/kubernetes/pki/etcd/peer.crt --key /etc/kubernetes/pki/etcd/peer.key")
@@ -193,6 +196,12 @@ class File(Thing):
         self.master.run(f"cp -aT {self.copy} {self.path}")
 
 
+class WorkerFile(File):
+    def __post_init__(self):
+        super().__post_init__()
+        self.reason = self.reason or File("file " + self.name, None, None).reason
+
+
 class UnitFile(File):
     def __post_init__(self):
         super().__post_init__()
@@ -232,7 +241,7 @@ class Object(Thing):
         group = next((group for ending, group in GROUPS.items() if kind.endswith(ending)), None)
         self.kind = kind
         self.collection = "/".join([f"/apis/{group}/v1" if group else "/api/v1", *(["namespaces", namespace] if namespace != "-" else []),
-                                    kind.lower().removesuffix("s") + "s"])
+                                    re.sub("y$", "ie", kind.lower().removesuffix("s")) + "s"])
         self.path = f"{self.collection}/{name}"
         self.mention = re.escape(f"{kind} {name}" if namespace == "-" else f"{kind} {namespace}/{name}") + r"(?![\w:-])"
         self.saved = None
@@ -287,6 +296,7 @@ class Run:
 
     def apply(self, master, remedy):
         """Runs a command as printed, on a terminal that confirms each question. No machine here has sshd, so a function stands in for scp."""
+        remedy = dict(self.options.complete).get(remedy, remedy)
         if source := re.search(r"scp -p root@(\S+):(\S+)", remedy):
             other = next(m for m in self.masters if m.address == source[1] and m is not master)
             master.must("umask 077 && cat >/var/tmp/copied", other.must(f"cat {source[2]}"))
@@ -353,9 +363,26 @@ class Run:
         thing.remove()
         text = thing.master.status()
         thing.undo()
-        if not re.search(rf"^{thing.master.name} .* healthy ", text, re.M):
+        if not re.search(rf"^{thing.master.name} (.* healthy |is a worker. It is Ready, and synced)", text, re.M):
             raise Failure(f"it does matter:\n{text}")
         self.record(thing, "does not matter", began, thing.reason)
+
+    def remove_on_worker(self, thing):
+        """A worker has no snapshot and no CA key. So for most files, the advice is to restore them, or to join again."""
+        began = time.monotonic()
+        thing.remove()
+        found = self.await_mention(thing, thing.master)
+        if found == "back":
+            return self.record(thing, "put back", began)
+        line, remedy = found[0]
+        if remedy:
+            self.apply(thing.master, remedy)
+            wait_for(60, thing.exists, f"`{remedy}` does not restore it")
+        elif "Restore " in line:
+            thing.undo()
+        else:
+            raise Failure(f"has no advice: {line}")
+        self.record(thing, "named", began, remedy or "(restore it)")
 
     def remove_unit_file(self, thing):
         """The remedy is the same for all, and runs once."""
@@ -379,6 +406,8 @@ class Run:
         try:
             if thing.reason:
                 self.remove_harmless(thing)
+            elif isinstance(thing, WorkerFile):
+                self.remove_on_worker(thing)
             elif isinstance(thing, UnitFile):
                 self.remove_unit_file(thing)
             else:
@@ -429,6 +458,16 @@ class Run:
                 self.fail(title, "exists, but is in no table")
         return list(dict.fromkeys(titles))
 
+    def worker_things(self, titles):
+        """Returns what the worker's join has created. /var/lib/kubelet has the mounts of its pods, so only its files go."""
+        if not (worker := self.options.worker):
+            return []
+        paths = {path for path in pathlib.Path(self.options.worker_files).read_text().split() if not re.fullmatch(COVERED, path)}
+        paths.update(title[5:] for title in titles if title.startswith("file "))
+        things = [WorkerFile("worker " + path, worker, self.api) for path in sorted(paths, reverse=True)
+                  if not re.fullmatch(SYSTEM_DIRS + "|/var/lib/kubelet", path)]
+        return [thing for thing in things if re.fullmatch(self.options.only, thing.title) and thing.exists()]
+
     def place(self, title):
         """Spreads the work over the masters. Returns the thing on the first one that has it, or None."""
         kind = title.split()[0]
@@ -444,7 +483,8 @@ class Run:
         return next((thing for master in order if (thing := KINDS[kind](title, master, self.api)).exists()), None)
 
     def main(self):
-        titles = [title for title in self.list_titles() if re.fullmatch(self.options.only, title)]
+        listed = self.list_titles()
+        titles = [title for title in listed if re.fullmatch(self.options.only, title)]
         things = [thing for title in titles if (thing := self.place(title))]
         absent = sorted(set(titles) - {thing.title for thing in things if thing} - {t for t in titles if t.startswith("running ")})
         if self.options.sample:
@@ -458,10 +498,12 @@ class Run:
         rest = [thing for thing in things if thing not in waited + alone]
         # A deleted account makes its service apply all objects at once, which would hide that another one is not put back.
         late = [thing for thing in waited if re.match("object (ServiceAccount|ClusterRole)|key /triarch/vip/(members|keys)", thing.title)]
+        last = [thing for thing in waited if thing.title.startswith("object ValidatingAdmissionPolicy ")]
         own_files = [[thing] for thing in waited if isinstance(thing, File)]
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             jobs = [pool.submit(self.in_turn, [thing for thing in rest if thing.master is master]) for master in self.masters]
-            jobs.append(pool.submit(self.in_waves, [[thing for thing in waited if thing not in late and not isinstance(thing, File)], late]))
+            jobs.append(pool.submit(self.in_waves, [[thing for thing in waited if thing not in late + last and not isinstance(thing, File)], late, last]))
+            jobs.append(pool.submit(self.in_turn, self.worker_things(listed)))
             jobs.append(pool.submit(self.in_waves, own_files))
             for job in jobs:
                 job.result()
@@ -491,6 +533,9 @@ if __name__ == "__main__":
     parser.add_argument("inventory", help="the output of tests/net/inventory.c")
     parser.add_argument("--master", action="append", type=parse_master, required=True, help="NAME ADDRESS [WORDS THAT RUN A COMMAND THERE]")
     parser.add_argument("--new-files", help="a list of the paths that init and join have created")
+    parser.add_argument("--worker", type=parse_master, help="the same as --master, for a worker")
+    parser.add_argument("--worker-files", help="the same as --new-files, for that worker")
+    parser.add_argument("--complete", nargs=2, action="append", default=[], help="a remedy that needs the operator's files, and its full form")
     parser.add_argument("--reinstall", help="the command that installs the package again")
     parser.add_argument("--only", default=".*", help="a pattern for the titles")
     parser.add_argument("--sample", type=int, help="remove only so many things, chosen by TEST_SEED")

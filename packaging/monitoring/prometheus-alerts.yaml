@@ -344,7 +344,7 @@ groups:
       runbook_url: file:///usr/share/doc/triarch/docs/reference/node-failover.md#if-a-node-keeps-its-endpoints
   - alert: TriarchNodeFinding
     expr: |
-      max by (job, node, check) (triarch_node_findings{check!~"Clock|EtcdDiskSpace"}) > 0
+      max by (job, node, check) (triarch_node_findings{check!~"Clock|EtcdDiskSpace|OtherNodes"}) > 0
       or max without (alertname) (triarch:alert:unknown{alertname="TriarchNodeFinding"})
     for: 10m
     labels: {severity: warning}
@@ -352,6 +352,22 @@ groups:
       summary: "The check {{ $labels.check }} has a finding on {{ $labels.node }}."
       description: "`triarch status` on a master prints the consequence and the remedy."
       runbook_url: file:///usr/share/doc/triarch/docs/reference/host-changes.md#remedies
+  - alert: TriarchCheckUnknown
+    # A fault or a finding of that master has an alert of its own, and explains the gap.
+    expr: |
+      max by (job, subject) (
+        (triarch_subject_unknown{subject!="otherMasters"} == 1) * on (job, instance) group_left (node) triarch:target:info
+        unless on (job, instance) triarch_class{class="healthy"} == 0
+        unless on (job, node) triarch_node_findings{check="Service-triarch-watch"}
+        unless on (job, node) triarch:node:in_maintenance
+      )
+      or max without (alertname) (triarch:alert:unknown{alertname="TriarchCheckUnknown"})
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "A master cannot check the subject {{ $labels.subject }}, so a fault there would raise no alert."
+      description: "`triarch status` on any master names that master and the remedy."
+      runbook_url: file:///usr/share/doc/triarch/docs/health.md#what-cannot-be-checked
   - alert: TriarchClockWrong
     expr: |
       label_replace(max by (job, member, reference) (triarch_wrong_clock_seconds), "node", "$1", "member", "(.*)")

@@ -38,6 +38,22 @@ tests:
   - {alertname: TriarchNodeFinding, eval_time: 14m}
 - interval: 1m
   input_series:
+  - {series: 'triarch_info{job="triarch",instance="a",node="host1"}', values: 1x20}
+  - {series: 'triarch_info{job="triarch",instance="b",node="host2"}', values: 1x20}
+  - {series: 'triarch_info{job="triarch",instance="c",node="host3"}', values: 1x20}
+  - {series: 'triarch_subject_unknown{job="triarch",instance="a",subject="clocks"}', values: 1x20}
+  - {series: 'triarch_subject_unknown{job="triarch",instance="b",subject="rollout"}', values: 1x20}
+  - {series: 'triarch_node_findings{job="triarch",instance="b",node="host2",check="Service-triarch-watch"}', values: 1x20}
+  - {series: 'triarch_subject_unknown{job="triarch",instance="c",subject="etcdSpace"}', values: 1x20}
+  - {series: 'triarch_class{job="triarch",instance="c",class="healthy"}', values: 0x20}
+  alert_rule_test:
+  - {alertname: TriarchCheckUnknown, eval_time: 14m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchCheckUnknown",alertstate="firing"})
+    eval_time: 17m
+    exp_samples: [{labels: '{job="triarch",subject="clocks"}', value: 1}]
+- interval: 1m
+  input_series:
   - {series: 'triarch_etcd_has_leader{job="triarch",instance="host1"}', values: 0x10}
   - {series: 'triarch_etcd_has_leader{job="triarch",instance="host2"}', values: 1x4 0x5}
   alert_rule_test:

@@ -180,3 +180,14 @@ int kube_apply(struct kube *k, const struct kube_text *t, kube_report_fn report,
         }
         return 0;
 }
+
+bool kube_lacks_any(struct kube *k, const json_t *objects) {
+        struct error unused;
+        struct kube_ref ref;
+        int r = 0;
+
+        for (size_t i = 0; i < json_array_size(objects) && r == 0; i++)
+                if (kube_ref_of(json_array_get(objects, i), &ref, &unused) == 0)
+                        r = kube_get(k, &ref, NULL, &unused);
+        return r == -ENOENT;
+}

@@ -17,6 +17,10 @@ typedef void (*kube_report_fn)(void *userdata, enum kube_outcome outcome, const 
 int kube_put(struct kube *k, const json_t *object, enum kube_mode mode, enum kube_outcome *ret_outcome,
              struct error *e);
 
+/* Tells whether the API server says that one of an array of objects does not exist. It stops at the first
+ * other failure. */
+bool kube_lacks_any(struct kube *k, const json_t *objects);
+
 /* A rendered template. */
 struct kube_text {
         const char *name; /* used in messages */

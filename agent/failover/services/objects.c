@@ -100,7 +100,7 @@ static void write_variables(FILE *f, const struct config *c) {
         fputs(")$'\"\n", f);
 }
 
-static int render(const struct config *c, json_t **ret, struct error *e) {
+int service_objects(const struct config *c, json_t **ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
@@ -115,7 +115,7 @@ static int render(const struct config *c, json_t **ret, struct error *e) {
 
 int service_objects_apply(struct kube *k, const struct config *c, struct error *e) {
         CLEANUP(jread_decref) json_t *objects = NULL;
-        int r = render(c, &objects, e);
+        int r = service_objects(c, &objects, e);
 
         for (size_t i = 0; i < json_array_size(objects) && r == 0; i++)
                 r = admission_apply_if_changed(k, json_array_get(objects, i), e);
@@ -124,7 +124,7 @@ int service_objects_apply(struct kube *k, const struct config *c, struct error *
 
 int service_objects_delete(struct kube *k, const struct config *c, struct error *e) {
         CLEANUP(jread_decref) json_t *objects = NULL;
-        int r = render(c, &objects, e);
+        int r = service_objects(c, &objects, e);
 
         for (size_t i = 0; i < json_array_size(objects) && r == 0; i++) {
                 struct kube_ref ref;

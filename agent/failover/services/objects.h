@@ -10,6 +10,8 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/config/settings.h"
 
+/* Renders them as an array. Pure. */
+int service_objects(const struct config *c, json_t **ret, struct error *e);
 /* Creates or updates the objects. Existing claims are kept. */
 int service_objects_apply(struct kube *k, const struct config *c, struct error *e);
 int service_objects_delete(struct kube *k, const struct config *c, struct error *e);

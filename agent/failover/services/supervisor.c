@@ -1,8 +1,10 @@
 #include "agent/failover/services/supervisor.h"
+#include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/wait.h"
 #include "agent/base/config/service_loop.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/services/allocator.h"
@@ -10,11 +12,12 @@
 #include "agent/failover/services/objects.h"
 #include "agent/state/members/self.h"
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/wait.h>
 
-enum { CA_MAX = 1 << 20 };
+enum { CA_MAX = 1 << 20, CHECK_US = 50000000, POLL_MS = 5000 };
 
 /* Uses the control plane endpoint: a master whose own API server is down must still learn about new
  * Services. */
@@ -90,16 +93,42 @@ static int store_table(const char *line, struct error *e) {
         return r < 0 ? error_errno(e, r, TRIARCH_SERVICES_FILE, "failed to write") : 0;
 }
 
-/* Sends the input, and stores the tables until the allocator exits. */
-static int converse(FILE *f, const char *input, struct error *e) {
+/* The allocator would notice neither a deleted policy nor a deleted table. A new one restores both. */
+static bool has_lost_anything(const struct config *c, bool has_stored) {
+        CLEANUP(jread_decref) json_t *objects = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error unused;
+
+        if (has_stored && !root_has("", TRIARCH_SERVICES_FILE))
+                return true;
+        return open_api(c, &k, &unused) == 0 && service_objects(c, &objects, &unused) == 0 &&
+               kube_lacks_any(k, objects);
+}
+
+/* Sends the input, and stores the tables until the allocator exits, or must start again. */
+static int converse(const struct config *c, FILE *f, const char *input, struct error *e) {
+        struct waiting check = wait_begin(CHECK_US, 0);
         char line[TABLE_TEXT_MAX];
-        int r = 0;
+        bool has_stored = false;
+        int r;
 
         if (send(fileno(f), input, strlen(input), MSG_NOSIGNAL) < 0 || shutdown(fileno(f), SHUT_WR) < 0)
                 return error_errno(e, -errno, NULL, "failed to write to the allocator");
-        while (r == 0 && fgets(line, sizeof line, f))
-                r = store_table(line, e);
-        return r;
+        setvbuf(f, NULL, _IONBF, 0); /* poll() would not see a line in the buffer */
+        for (;;) {
+                if (wait_is_over(&check)) {
+                        if (has_lost_anything(c, has_stored))
+                                return 0;
+                        check = wait_begin(CHECK_US, 0);
+                }
+                if (poll(&(struct pollfd){ fileno(f), POLLIN, 0 }, 1, POLL_MS) <= 0)
+                        continue;
+                if (!fgets(line, sizeof line, f))
+                        return 0;
+                if ((r = store_table(line, e)) < 0)
+                        return r;
+                has_stored = true;
+        }
 }
 
 static int run_allocator(const struct config *c, struct error *e) {
@@ -118,7 +147,7 @@ static int run_allocator(const struct config *c, struct error *e) {
         close(fds[1]);
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to start the allocator");
-        r = converse(f, input, e);
+        r = converse(c, f, input, e);
         kill(pid, SIGKILL);
         waitpid(pid, NULL, 0);
         return r;

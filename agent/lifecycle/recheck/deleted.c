@@ -306,7 +306,9 @@ struct fact deleted_admin_access(struct kube *k, const struct config *c) {
         /* An API server refuses everyone until it has read the bindings, which it may have done just now. */
         if (kube_get_raw(k, "/readyz", &body, &e) < 0 || kube_get(k, &node, NULL, &e) != -EPERM)
                 return fact_skipped(FACT_STARTING);
-        return fact_bad(ADMIN_REFUSED ". Restore them with `" ADMIN_REMEDY "`");
+        return fact_bad(ADMIN_REFUSED
+                        ". Unless you have revoked its copies on purpose, restore them with `" ADMIN_REMEDY
+                        "`");
 }
 
 static void report_refusal(struct deleted *d, struct kube *k, const struct config *c) {

@@ -324,6 +324,15 @@ static void read_scheduling(struct findings_exchange *x, const struct config *ma
                 x->scheduling = recheck_scheduling(node);
 }
 
+/* The last known findings stay, because their disappearance would look like a cure. */
+static void report_stale(struct findings_exchange *x) {
+        x->others.node = x->node;
+        x->others.check = "OtherNodes";
+        node_findings_add(&x->others, "this master cannot read the Nodes, so its warnings about other nodes "
+                                      "are out of date. Run `triarch "
+                                      "status` on another master");
+}
+
 void findings_exchange_collect(struct findings_exchange *x, const struct config *master) {
         static const struct kube_query query = {
                 .ref = { "v1", "Node", NULL, NULL },
@@ -356,7 +365,9 @@ void findings_exchange_collect(struct findings_exchange *x, const struct config 
                 kube_free(TAKE_PTR(x->kube));
         }
         node_findings_done(&c.workers);
-        if (monotonic_us() > x->collected_us + STALE_US)
-                node_findings_done(&x->others);
+        if (!x->collected_us) /* the first attempt */
+                x->collected_us = monotonic_us();
+        if (master && !master->witness && monotonic_us() > x->collected_us + STALE_US)
+                report_stale(x);
         findings_exchange_store(x);
 }

@@ -41,6 +41,23 @@ static bool has_check(const struct node_findings *all, const char *check) {
         return false;
 }
 
+/* A node reports only on a list that exists, and `images remove` leaves an empty one. */
+static int check_lost_list(struct kube *k, struct node_findings *out, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        const int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, out->node }, &node, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        out->check = IMAGES;
+        if (kube_string(node, "metadata", "annotations", IMAGE_REPORT, NULL))
+                node_findings_add(out,
+                                  "ConfigMap %s/%s is missing, so new nodes do not get the added images. Run "
+                                  "`triarch images add FILE` again "
+                                  "for each archive",
+                                  image_list_ref.namespace, image_list_ref.name);
+        return 0;
+}
+
 /* A master that is still copying lacks archives too. But each retry of a failed copy also reports "copying",
  * so an earlier finding stays. */
 static int check_images(struct kube *k, bool found_before, struct node_findings *out, struct error *e) {
@@ -52,6 +69,8 @@ static int check_images(struct kube *k, bool found_before, struct node_findings 
 
         if (r < 0)
                 return r == -EBADMSG || r == -EPROTO ? 0 : r; /* `images list` explains an invalid list */
+        if (!*list.id)
+                return check_lost_list(k, out, e);
         for (size_t i = 0; i < list.n; i++)
                 if (image_archives_lack(&list, i))
                         append_name(names, list.v[i].name);

@@ -1,4 +1,5 @@
 #include "agent/machine/images/list.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/machine/bundle/manifest.h"
@@ -116,9 +117,9 @@ int image_list_load(struct kube *k, struct image_list *ret, struct error *e) {
         return r;
 }
 
-int image_list_allow(struct kube *k, struct error *e) {
+json_t *image_list_roles(void) {
         /* clang-format off */
-        CLEANUP(jread_decref) json_t *objects = json_pack(
+        return json_pack(
                 "[{s:s, s:s, s:{s:s, s:s}, s:[{s:[s], s:[s], s:[s], s:[s, s, s]}]},"
                 " {s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:[{s:s, s:s, s:s}]}]",
                 "apiVersion", RBAC "/v1", "kind", "Role", "metadata", "namespace", "kube-system", "name", ROLE,
@@ -127,10 +128,14 @@ int image_list_allow(struct kube *k, struct error *e) {
                 "roleRef", "apiGroup", RBAC, "kind", "Role", "name", ROLE,
                 "subjects", "apiGroup", RBAC, "kind", "Group", "name", "system:nodes");
         /* clang-format on */
+}
+
+int image_list_allow(struct kube *k, struct error *e) {
+        CLEANUP(jread_decref) json_t *objects = image_list_roles();
         int r = objects ? 0 : error_memory(e);
 
         for (size_t i = 0; r == 0 && i < json_array_size(objects); i++)
-                r = kube_server_apply(k, json_array_get(objects, i), true, NULL, e);
+                r = admission_apply_if_changed(k, json_array_get(objects, i), e);
         return r;
 }
 

@@ -43,6 +43,8 @@ int image_list_parse(const char *text, size_t size, struct image_list *ret, stru
 int image_list_load(struct kube *k, struct image_list *ret, struct error *e);
 /* Allows the kubelets to read and watch the list, even before it exists. */
 int image_list_allow(struct kube *k, struct error *e);
+/* Returns the Role and the RoleBinding for that, or NULL if out of memory. Pure. */
+json_t *image_list_roles(void);
 /* Stores the list and updates its ID. Returns -EBUSY if it has changed since it was loaded. */
 int image_list_store(struct kube *k, struct image_list *l, struct error *e);
 

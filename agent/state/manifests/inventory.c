@@ -11,7 +11,7 @@
 enum { REASONS_MAX = 50 }; /* keeps the record below the size limit of a ConfigMap */
 enum { FORMAT_MAX = 2 };
 
-static const struct kube_ref where = { "v1", "ConfigMap", "kube-system", "triarch-manifests" };
+const struct kube_ref inventory_ref = { "v1", "ConfigMap", "kube-system", "triarch-manifests" };
 static const char *const words[INVENTORY_STATES] = { "pending", "applied", "failed", "kept" };
 
 const char *inventory_state_word(enum inventory_state s) {
@@ -114,7 +114,7 @@ static void note_version(struct inventory *x, const json_t *map) {
 /* A record that was edited into nonsense counts as empty, which prunes nothing. */
 int inventory_load(struct kube *k, struct inventory *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *map = NULL, *o = NULL;
-        int r = kube_get(k, &where, &map, e);
+        int r = kube_get(k, &inventory_ref, &map, e);
         const char *text = json_text(json_object_get(map, "data"), KEY);
 
         *ret = (struct inventory){ 0 };
@@ -164,13 +164,14 @@ int inventory_store(struct kube *k, struct inventory *x, struct error *e) {
                       x->problem, "objects", inventory_json(x));
         if (!(text = json_dumps(o, JSON_COMPACT)))
                 return error_memory(e);
-        map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", where.api_version, "kind",
-                        where.kind, "metadata", "namespace", where.namespace, "name", where.name,
-                        "resourceVersion", *x->version ? x->version : NULL, "data", KEY, text);
+        map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", inventory_ref.api_version,
+                        "kind", inventory_ref.kind, "metadata", "namespace", inventory_ref.namespace, "name",
+                        inventory_ref.name, "resourceVersion", *x->version ? x->version : NULL, "data", KEY,
+                        text);
         if (!map)
                 return error_memory(e);
         do
-                r = *x->version ? kube_patch(k, &where, KUBE_PATCH_MERGE, map, &stored, e)
+                r = *x->version ? kube_patch(k, &inventory_ref, KUBE_PATCH_MERGE, map, &stored, e)
                                 : kube_create(k, map, &stored, e);
         while (r < 0 && admission_retry(k, ADMISSION_RECORDS, e, &tries));
         if (r == 0)

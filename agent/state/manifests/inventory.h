@@ -15,6 +15,8 @@
 #include "agent/base/common/node_name.h"
 #include "agent/state/manifests/set.h"
 
+extern const struct kube_ref inventory_ref;
+
 enum inventory_state {
         INVENTORY_PENDING, /* to be applied or pruned */
         INVENTORY_APPLIED,

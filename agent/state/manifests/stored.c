@@ -14,12 +14,12 @@
 #define STORED_AT "triarch.dev/stored-at"
 #define PARTS     "triarch.dev/parts"
 
-enum { NAME = sizeof PREFIX + MANIFESTS_REF, RECENT_S = 3600 };
+enum { NAME = MANIFESTS_SECRET_NAME, RECENT_S = 3600 };
 enum { PART = 1000 * 1024 };
 
 /* Every release's manifests_collect() reads 32 digits of a name, so it keeps or deletes the parts together.
  */
-static struct kube_ref secret_of(const char *ref, size_t part, char name[NAME]) {
+struct kube_ref manifests_secret_of(const char *ref, size_t part, char name[NAME]) {
         snprintf(name, NAME, PREFIX "%.32s", ref + strlen(CONFIG_MANIFESTS_STORED));
         if (part > 0)
                 text_append(name, NAME, "-%zu", part);
@@ -45,8 +45,8 @@ static int store_part(struct kube *k, const struct manifest_set *s, size_t part,
         snprintf(parts, sizeof parts, "%zu", parts_of(s->packed_size));
         secret = json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:{s:s}, s:{s:s, s:s}}, s:{s:s}}", "apiVersion",
                            "v1", "kind", "Secret", "type", LABEL, "metadata", "namespace", "kube-system",
-                           "name", secret_of(s->ref, part, name).name, "labels", LABEL, "set", "annotations",
-                           STORED_AT, now, PARTS, parts, "data", "set", base64);
+                           "name", manifests_secret_of(s->ref, part, name).name, "labels", LABEL, "set",
+                           "annotations", STORED_AT, now, PARTS, parts, "data", "set", base64);
         if (!secret)
                 return error_memory(e);
         do
@@ -82,7 +82,7 @@ static void packed_done(struct packed *p) {
 }
 
 static int load_part(struct kube *k, const char *ref, size_t part, struct packed *p, struct error *e) {
-        const struct kube_ref where = secret_of(ref, part, p->name);
+        const struct kube_ref where = manifests_secret_of(ref, part, p->name);
         CLEANUP(jread_decref) json_t *secret = NULL;
         int r = kube_get(k, &where, &secret, e), size;
         const char *base64 = json_text(json_object_get(secret, "data"), "set");
@@ -177,7 +177,7 @@ static int check_parts(const json_t *secrets, const char *ref, struct error *e) 
                 const json_t *found = NULL;
                 char name[NAME];
 
-                secret_of(ref, part, name);
+                manifests_secret_of(ref, part, name);
                 for (size_t i = 0; !found && i < json_array_size(secrets); i++)
                         if (!strcmp(manifest_metadata(json_array_get(secrets, i), "name"), name))
                                 found = json_array_get(secrets, i);

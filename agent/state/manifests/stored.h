@@ -15,6 +15,10 @@ struct manifests_given {
         const struct manifest_set *bundle, *own;
 };
 
+enum { MANIFESTS_SECRET_NAME = sizeof "triarch-manifests-" + MANIFESTS_REF };
+/* Names the Secret with one part of a set. The result borrows from `name`. Pure. */
+struct kube_ref manifests_secret_of(const char *ref, size_t part, char name[MANIFESTS_SECRET_NAME]);
+
 int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
 /* Appends the references of a configuration's sets: the bundle's, and then the operator's. */
 int manifests_refs(const struct config *c, struct str_list *list, struct error *e);

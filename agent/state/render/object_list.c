@@ -50,9 +50,10 @@ static void read_line(const char *line, bool *in_metadata, struct listed_object 
                 return;
         if (sscanf(line, " namespace: %63s", o->namespace) == 1)
                 return;
+        /* The name of the EndpointSlice is a variable, because a rollout renders it under a second one too.
+         */
         if (sscanf(line, " name: %127s", o->name) == 1 && *o->name == '$')
-                strcpy(o->name,
-                       "kubernetes"); /* a rollout renders the EndpointSlice under a second name too */
+                snprintf(o->name, sizeof o->name, "kubernetes");
 }
 
 /* Finds the document number *i of a template, or else subtracts the number of its documents from *i. */

@@ -106,7 +106,7 @@ int workers_api_wait(struct workers_api *a, unsigned ms, struct error *e) {
 
 /* ---- the ConfigMap ---- */
 
-static json_t *objects_of(const char *text) {
+json_t *workers_api_objects(const char *text) {
         return json_pack("[{s:s, s:s, s:{s:s, s:s}, s:[{s:[s], s:[s], s:[s], s:[s]}]},"
                          " {s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:[{s:s, s:s, s:s}]},"
                          " {s:s, s:s, s:{s:s, s:s}, s:{s:s}}]",
@@ -130,7 +130,7 @@ int workers_api_publish(struct workers_api *a, const struct node_desired *d, str
                 return error_memory(e);
         if (a->published && !strcmp(text, a->published))
                 return 0;
-        if (!(objects = objects_of(text)))
+        if (!(objects = workers_api_objects(text)))
                 return error_memory(e);
         if (!a->published)
                 r = image_list_allow(a->kube, e);

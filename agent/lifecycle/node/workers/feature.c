@@ -1,8 +1,10 @@
 #include "agent/lifecycle/node/workers/feature.h"
 #include "agent/base/clients/kube.h"
+#include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/clients/unit.h"
 #include "agent/lifecycle/drain/sequence.h"
+#include "agent/lifecycle/node/workers/api.h"
 #include "agent/lifecycle/node/workers/preview.h"
 #include "agent/machine/images/list.h"
 #include <errno.h>
@@ -114,16 +116,17 @@ static bool workers_call(const struct config *own, const struct workers_record *
                (!r->revision && has_ready_worker(k, NODE_LABEL_SYNCED));
 }
 
-/* The coordinator does this too, but it does not run after an upgrade of triarch alone. */
-static void allow_watch_once(const struct config *own) {
-        static bool allowed;
+/* Restores the kubelets' access to the list of images, and tells whether the coordinator must write its own
+ * objects again. It does not run after a deletion, or after an upgrade of triarch alone. */
+static bool check_objects(const struct config *own) {
+        CLEANUP(jread_decref) json_t *objects = workers_api_objects("");
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error unused;
 
-        if (allowed || kube_open_local(own, &k, &unused) < 0)
-                return;
+        if (kube_open_local(own, &k, &unused) < 0)
+                return false;
         kube_limits(k, CHECK_MS, 0);
-        allowed = image_list_allow(k, &unused) == 0;
+        return image_list_allow(k, &unused) != -EAGAIN && kube_lacks_any(k, objects);
 }
 
 static void wake_if_due(const struct session *s) {
@@ -138,10 +141,9 @@ static void wake_if_due(const struct session *s) {
         due = is_used(&w) && (w.record.active || !is_seen(&w));
         if (!due && wait_is_over(&next)) {
                 next = wait_begin(CHECK_S * UINT64_C(1000000), 0);
-                if (w.record.revision)
-                        allow_watch_once(s->own);
+                due = w.record.revision && check_objects(s->own);
                 /* A worker that was removed, or had nothing to apply, has no label that calls. */
-                due = w.record.phase == WORKERS_PAUSED || w.record.stuck || *w.record.package ||
+                due = due || w.record.phase == WORKERS_PAUSED || w.record.stuck || *w.record.package ||
                       (*w.record.off && !strcmp(w.record.coordinator, s->own->node_name)) ||
                       workers_call(s->own, &w.record);
         }

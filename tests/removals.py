@@ -43,6 +43,7 @@ HARMLESS = {
     r"key /triarch/declared/state": "the masters' files become generation 1, as in a new cluster; `config undo` is lost",
     r"key /triarch/declared/workers": "it has the options of the last rollout, and the next one sets its own",
     r"file /var/lib/triarch/images\.lock": "the next command creates it",
+    r"worker /etc/(triarch|kubernetes/manifests)": "it is empty on a worker",
 }
 # These are only waited for, so they overlap with the rest.
 PUT_BACK = (r"object (?!Secret|ConfigMap \S+ triarch-images)\S+ \S+ triarch[-:].*|key /triarch/(vip/.*|workers/state|declared/images)"
@@ -373,6 +374,7 @@ class Run:
         thing.remove()
         found = self.await_mention(thing, thing.master)
         if found == "back":
+            thing.master.run(f"cp -anT {thing.copy} {thing.path}")  # later checks use the records that went with a directory
             return self.record(thing, "put back", began)
         line, remedy = found[0]
         if remedy:

@@ -1,6 +1,7 @@
 #include "agent/cli/needs.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/tree.h"
+#include "agent/lifecycle/node/sync_journal.h"
 #include <errno.h>
 #include <unistd.h>
 
@@ -13,7 +14,8 @@ enum machine_role needs_machine_role(void) {
         if (may_exist(TRIARCH_CONFIG_FILE) || may_exist(TRIARCH_SOCKET) ||
             access(KUBE_DIR "/scheduler.conf", F_OK) == 0 || access(KUBE_ETCD_MANIFEST, F_OK) == 0)
                 return MACHINE_OTHER;
-        if (access(KUBE_KUBELET_CONF, F_OK) == 0)
+        /* The first remains if a worker has lost its kubeconfig. */
+        if (access(SYNC_DIR, F_OK) == 0 || access(KUBE_KUBELET_CONF, F_OK) == 0)
                 return MACHINE_WORKER;
         return errno == ENOENT ? MACHINE_NO_CLUSTER : MACHINE_OTHER;
 }

@@ -11,6 +11,7 @@
 #include "agent/failover/services/objects.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/node/workers/api.h"
+#include "agent/machine/bundle/store.h"
 #include "agent/machine/images/list.h"
 #include "agent/state/manifests/stored.h"
 #include "agent/state/render/object_list.h"
@@ -31,7 +32,7 @@ static void print_files(const struct config *c) {
                                            TRIARCH_VIP_ENVELOPE_KEY, (TRIARCH_SNAPSHOT_DIR),
                                            TRIARCH_SOCKET,           (NODE_FINDINGS_FILE),
                                            (PKI_KUBELET_CURRENT),    (KUBE_ETCD_DIR "/member"),
-                                           TRIARCH_SERVICES_FILE };
+                                           TRIARCH_SERVICES_FILE,    (BUNDLE_STORE) };
         char path[PATH_MAX];
 
         for (size_t i = 0; i < ARRAY_SIZE(own); i++)
@@ -59,8 +60,8 @@ static void print_array(const json_t *objects) {
 
 static int print_objects(const struct config *c, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *failover = NULL,
-               *services = NULL, *workers = workers_api_objects(""), *images = image_list_roles();
+        json_t *failover = NULL, *services = NULL, *workers = workers_api_objects(""),
+               *images = image_list_roles();
         const struct object_group admins = { .name = "cluster-admins" };
         struct listed_object o;
         int r;

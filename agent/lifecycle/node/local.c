@@ -52,6 +52,12 @@ static bool name_in(const char *pem, char out[NODE_NAME_SIZE]) {
         return !strncmp(subject, prefix, strlen(prefix));
 }
 
+static int report_lost(const char *path, struct error *e) {
+        return error_file(e, -ENOENT, path,
+                          "the file is missing, so the kubelet has no credentials at its next start. Restore "
+                          "the file, or reset this worker and join it again");
+}
+
 static int read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX], why[200];
@@ -59,6 +65,8 @@ static int read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, str
 
         if (r < 0)
                 return r;
+        if (!text && root_has(s->root, SYNC_DIR))
+                return report_lost(path, e);
         if (!text)
                 return error_file(
                         e, -ENOENT, path,
@@ -80,6 +88,8 @@ static int read_name(struct sync *s, struct error *e) {
         if (!k.crt_pem && k.crt_file) {
                 if ((r = text_file_read(k.crt_file, &pem, e)) < 0)
                         return r;
+                if (!pem)
+                        return report_lost(k.crt_file, e);
         }
         if (name_in(k.crt_pem ? k.crt_pem : pem, s->name))
                 return 0;

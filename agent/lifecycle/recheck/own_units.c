@@ -46,6 +46,7 @@ enum {
         BY_MAJORITY = 4,
         NO_WITNESS = 8,
         NO_CONTAINER = 16,
+        ENABLED_ON_DEMAND = 32, /* before its first start, so a unit that runs must be enabled */
 };
 
 /* Nothing restarts these after `systemctl stop`. The agent and the watcher are missed in other ways. */
@@ -55,7 +56,7 @@ static const struct duty {
 } duties[] = {
         { UNIT_RECONCILE, "the VIP's members and keys are not updated", BY_MAJORITY | IF_ENABLED },
         { UNIT_ENROLL_SOCKET, "no node can join through this master", ENABLED_BY_INIT | NO_WITNESS },
-        { UNIT_BUNDLE_SOCKET, "no node gets the bundle or the images from this master", IF_ENABLED },
+        { UNIT_BUNDLE_SOCKET, "no node gets the bundle or the images from this master", ENABLED_ON_DEMAND },
         { UNIT_LOGS_SOCKET, "the other masters cannot read this master's logs", NO_WITNESS },
         { "triarch-dns.service", "this master takes no part in a node failover", 0 },
         { "triarch-retire.path", "this master does not shut down if it is removed", BY_MAJORITY },
@@ -109,9 +110,12 @@ static bool is_in_service(struct unit_bus *b) {
 }
 
 static void check_duty(struct unit_bus *b, const struct duty *d, struct node_findings *out) {
-        const bool disabled = d->when & ENABLED_BY_INIT && !software_service_enabled("", d->unit);
+        const bool disabled =
+                d->when & (ENABLED_BY_INIT | ENABLED_ON_DEMAND) && !software_service_enabled("", d->unit);
         char name[64];
 
+        if (disabled && d->when & ENABLED_ON_DEMAND && !has_state(b, d->unit, "active"))
+                return;
         if (find_unit("", d->unit) == UNIT_NOWHERE || (!disabled && !is_stopped(b, d->unit)))
                 return;
         if (is_masked(d->unit) || !is_in_service(b))

@@ -181,6 +181,8 @@ class File(Thing):
             self.mention = "etcd data"
         elif self.name == "/run/triarch-watch":
             self.mention = "triarch-watch"
+        elif self.name == "/run/triarch/agent.sock":
+            self.mention = "lost its socket"
 
     def exists(self):
         if self.name.startswith("/var/lib/etcd"):  # an etcd that restarts creates the empty directories
@@ -194,7 +196,7 @@ class File(Thing):
             self.master.must(f"rm -rf {self.copy} && cp -a {self.path} {self.copy}; rm -rf {self.path}")
 
     def undo(self):
-        self.master.run(f"cp -aT {self.copy} {self.path}")
+        self.master.run("systemctl restart triarch-agent" if self.name.endswith("/agent.sock") else f"cp -aT {self.copy} {self.path}")
 
 
 class WorkerFile(File):

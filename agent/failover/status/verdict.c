@@ -56,9 +56,9 @@ static bool no_local_view(const struct status_cluster *c, struct status_verdict 
                 verdict_append(v->note, "Reason: %s", c->retired);
         } else if (c->no_agent)
                 verdict_append(v->line,
-                               "Control plane health is unknown: the agent is not running on this machine. "
-                               "Check `systemctl status triarch-agent`, or run `triarch status` on another "
-                               "master.");
+                               "Control plane health is unknown: the agent is not running on this machine, "
+                               "or has lost its socket. Run `systemctl restart triarch-agent`, or run "
+                               "`triarch status` on another master.");
         v->unknown = c->retired || c->no_agent;
         return v->unknown;
 }

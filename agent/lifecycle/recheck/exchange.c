@@ -329,8 +329,7 @@ static void report_stale(struct findings_exchange *x) {
         x->others.node = x->node;
         x->others.check = "OtherNodes";
         node_findings_add(&x->others, "this master cannot read the Nodes, so its warnings about other nodes "
-                                      "are out of date. Run `triarch "
-                                      "status` on another master");
+                                      "are out of date. Run `triarch status` on another master");
 }
 
 void findings_exchange_collect(struct findings_exchange *x, const struct config *master) {

@@ -271,7 +271,7 @@ static const struct example {
         { "",
           { .no_agent = true },
           "Control plane health is unknown: the agent is not running",
-          "systemctl status triarch-agent",
+          "systemctl restart triarch-agent",
           NULL },
         { "",
           { .no_agent = true, .retired = "removed from etcd" },

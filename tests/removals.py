@@ -279,7 +279,7 @@ def complaints(text):
             yield line, remedy[1]
     for line in lines:
         if re.search(r"missing|has lost|not running|does not report|cannot reach the agent|is stopped|is disabled|Forbidden", line):
-            quoted = re.search(r"`((?:triarch (?!status|logs)|systemctl (?!status))[^`]*)`", line)
+            quoted = re.search(r"`((?:triarch (?!status|logs)|systemctl (?!status)|mkdir )[^`]*)`", line)
             yield line, quoted and quoted[1]
 
 

@@ -50,6 +50,12 @@ expect "but it stays on the list" "\[Recovery\] .*lacks the cluster's bundle $id
 install_bundle other same.tar --kubernetes-version $version
 missing other
 expect "until the master has it" '!.'
+rm -r same/var/lib/triarch/bundles
+missing same
+expect "a bundle that is deleted later is named" "\[Bundle\] .*is missing.*phase install --bundle FILE --kubernetes-version $version"
+install_bundle same same.tar --kubernetes-version $version
+missing same
+expect "and the remedy restores it" '!.'
 
 section=version
 install_bundle corrected newer.tar

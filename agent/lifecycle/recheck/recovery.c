@@ -1,4 +1,5 @@
 #include "agent/lifecycle/recheck/recovery.h"
+#include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/text.h"
@@ -357,7 +358,23 @@ static void check_bundle(const char *root, const struct config *c, struct node_f
                         id);
 }
 
+/* A bundle of any version will do, because an upgrade changes the store and the configuration apart. */
+static void check_store(const char *root, const struct config *c, struct node_findings *out) {
+        CLEANUP(globfree) glob_t bundles = {};
+
+        root_glob(root, BUNDLE_STORE "/v*.json", &bundles);
+        if (bundles.gl_pathc || root_has(root, RECOVER_BUNDLE) || !bundle_owns(root, BUNDLE_KUBELET))
+                return;
+        out->check = "Bundle";
+        node_findings_add(out,
+                          "the bundle in " BUNDLE_STORE " is missing, so joining nodes cannot get their "
+                          "programs from this master. Run `triarch init phase install --bundle FILE "
+                          "--kubernetes-version %s`",
+                          c->kubernetes_version);
+}
+
 void recheck_recovery_files(const char *root, const struct config *c, struct node_findings *out) {
+        check_store(root, c, out);
         out->check = RECOVERY;
         check_bundle(root, c, out);
         if (root_has(root, RECOVER_DROPPED))

@@ -111,8 +111,8 @@ static int probe_disk(struct repair *x, struct error *e) {
                 r = check_movable(x->data_dir, moved[i], e);
         if (r < 0)
                 return r;
-        x->facts.no_directory = access(x->data_dir, F_OK) < 0 && errno == ENOENT;
-        if (x->facts.no_directory)
+        x->facts.missing_directory = access(x->data_dir, F_OK) < 0 && errno == ENOENT ? x->data_dir : NULL;
+        if (x->facts.missing_directory)
                 return 0;
         if (access(x->data_dir, W_OK) < 0 || statvfs(x->data_dir, &fs) < 0)
                 return error_errno(e, -errno, NULL, "cannot write to %.256s", x->data_dir);

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/repair/rules.h"
+#include "agent/base/common/node_findings.h"
 #include "agent/lifecycle/remove/removal.h"
 #include <inttypes.h>
 
@@ -50,9 +51,11 @@ static enum repair_verdict check_rebuild(const struct repair_facts *f, const str
 
         if (membership_may_replace(&f->members, own, false, why) < 0)
                 return REPAIR_BLOCKED;
-        if (f->no_directory)
+        if (f->missing_directory)
                 return refuse(REPAIR_BLOCKED,
-                              "etcd's data directory does not exist. Put it back, or create an empty one");
+                              "the data directory does not exist. If its disk is only unmounted, mount it. "
+                              "Otherwise, run `mkdir -pm 700 %s && triarch master repair`",
+                              shell_word(f->missing_directory).v);
         if (f->free_bytes < needed)
                 return refuse(REPAIR_BLOCKED,
                               "etcd's disk has %" PRIu64 " MiB free, but the repair needs %" PRIu64

@@ -28,7 +28,8 @@ struct repair_facts {
         struct disk disk;
         const char *stopped; /* the unit of the kubelet or the runtime, if someone has stopped it; or NULL */
         struct repair_journal journal;
-        bool no_directory; /* the data directory does not exist, or its link leads nowhere */
+        const char
+                *missing_directory; /* the data directory, if it does not exist or its link leads nowhere */
         uint64_t free_bytes;
         unsigned minor; /* of its etcd version; 0: unknown */
         int64_t now_s, uptime_s;

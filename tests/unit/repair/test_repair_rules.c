@@ -116,8 +116,8 @@ static void test_obstacles(void **state) {
         expect_always(&f, REPAIR_BLOCKED, "run etcd 3.6");
         f.database_bytes = f.free_bytes;
         expect_always(&f, REPAIR_BLOCKED, "1024 MiB free, but the repair needs 1280 MiB");
-        f.no_directory = true;
-        expect_always(&f, REPAIR_BLOCKED, "directory does not exist");
+        f.missing_directory = "/data/my etcd";
+        expect_always(&f, REPAIR_BLOCKED, "`mkdir -pm 700 '/data/my etcd' && triarch master repair`");
 }
 
 static void test_limits_of_the_automatic_repair(void **state) {

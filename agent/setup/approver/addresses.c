@@ -61,7 +61,7 @@ int addresses_store(struct kube *k, json_t *change, struct error *e) {
         return r < 0 && r != -EEXIST ? r : kube_patch(k, &addresses_ref, KUBE_PATCH_MERGE, patch, NULL, e);
 }
 
-int addresses_reset(struct kube *k, const char *node, const char *address, struct error *e) {
+int addresses_reset(struct kube *k, const char *node, const char *const *addresses, struct error *e) {
         CLEANUP(jread_decref) json_t *record = NULL, *change = json_object();
         const json_t *owner;
         const char *key;
@@ -73,7 +73,8 @@ int addresses_reset(struct kube *k, const char *node, const char *address, struc
                 if (is_text(owner, node) && addresses_assign(change, key, NULL) < 0)
                         return error_memory(e);
         }
-        if (address && addresses_assign(change, address, node) < 0)
-                return error_memory(e);
+        for (; addresses && *addresses; addresses++)
+                if (addresses_assign(change, *addresses, node) < 0)
+                        return error_memory(e);
         return json_object_size(change) ? addresses_store(k, change, e) : 0;
 }

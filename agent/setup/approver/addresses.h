@@ -22,8 +22,8 @@ int addresses_assign(json_t *change, const char *address, const char *node);
 /* Applies a change, and creates the ConfigMap if it is missing. Errors are as in agent/base/clients/kube.h.
  */
 int addresses_store(struct kube *k, json_t *change, struct error *e);
-/* Makes `address` the only address of the node, because a joining machine may reuse the name of another. If
- * `address` is NULL, removes the node from the record. */
-int addresses_reset(struct kube *k, const char *node, const char *address, struct error *e);
+/* Makes these the only addresses of the node, because a joining machine may reuse the name of another. The
+ * list ends with NULL. Without a list, removes the node from the record. */
+int addresses_reset(struct kube *k, const char *node, const char *const *addresses, struct error *e);
 
 #endif

@@ -1,4 +1,5 @@
 #include "agent/setup/approver/claims.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/setup/approver/addresses.h"
 #include <errno.h>
@@ -35,6 +36,43 @@ static const json_t *address_at(const json_t *node, size_t i, char out[PKI_SERVI
         if (!pki_serving_name(json_text(one, "address"), out))
                 *out = '\0';
         return i < PKI_SERVING_NAMES ? one : NULL;
+}
+
+/* Keeps a bounded copy, because a kubelet decides how many addresses its Node has. */
+static int keep_node(void *userdata, const json_t *node, bool deleted) {
+        CLEANUP(jread_decref) json_t *addresses = json_array();
+        char address[PKI_SERVING_NAME_SIZE];
+        const json_t *one;
+        int r = 0;
+
+        (void)deleted;
+        for (size_t i = 0; r == 0 && (one = address_at(node, i, address)); i++) {
+                const char *type = strcmp(json_text(one, "type"), "InternalIP") ? "" : "InternalIP";
+
+                r = json_array_append_new(addresses,
+                                          json_pack("{s:s, s:s}", "type", type, "address", address));
+        }
+        if (r == 0)
+                r = json_array_append_new(userdata, json_pack("{s:O, s:{s:O}}", "metadata",
+                                                              json_object_get(node, "metadata"), "status",
+                                                              "addresses", addresses));
+        return r < 0 ? -ENOMEM : 0;
+}
+
+int node_claims_list_nodes(struct kube *k, bool cached, json_t **ret, struct error *e) {
+        const struct kube_query query = {
+                .ref = { .api_version = "v1", .kind = "Node" },
+                .cached = cached,
+                .fields = "metadata{name labels{node-role.kubernetes.io/control-plane " CONFIG_WITNESS_ROLE
+                          "}} status{addresses}",
+        };
+        CLEANUP(jread_decref) json_t *nodes = json_array();
+        const int r = nodes ? kube_query_each(k, &query, keep_node, nodes, NULL, e) : error_memory(e);
+
+        if (r < 0)
+                return r;
+        *ret = TAKE_PTR(nodes);
+        return 0;
 }
 
 static int index_node(const struct search *s, const json_t *node) {
@@ -177,7 +215,7 @@ int node_claims_load(struct kube *k, const struct config *c, char *const *names,
         *ret = (struct node_claims){ 0 };
         if ((r = addresses_load(k, &record, e)) < 0 ||
             (record && (r = kube_list(k, &all_requests, &requests, e)) < 0) ||
-            (r = kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, e)) < 0)
+            (r = node_claims_list_nodes(k, false, &nodes, e)) < 0)
                 return r;
         for (size_t i = 0; i < n_names; i++)
                 if ((r = check_exists(nodes, names[i], e)) < 0)

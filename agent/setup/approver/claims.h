@@ -19,6 +19,9 @@ struct node_claims {
 };
 void node_claims_done(struct node_claims *c);
 
+/* Lists the Nodes with only their names, roles and addresses, the last in canonical form. `cached` is as in
+ * kube_query.h. */
+int node_claims_list_nodes(struct kube *k, bool cached, json_t **ret, struct error *e);
 /* Finds the claims in an array of Nodes. A master approves its name and the addresses of its interfaces
  * itself. The interfaces of another master are unknown here, so its internal IPs are claims only if it has
  * left one of its own `requests` (CertificateSigningRequests) pending. Returns 0 or -ENOMEM; *ret needs

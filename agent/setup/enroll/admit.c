@@ -298,7 +298,7 @@ static int record_address(struct session *session) {
 
         if (!ops->record)
                 return 0;
-        r = ops->record(ops->userdata, session->request.node_name, session->peer, &why);
+        r = ops->record(ops->userdata, &session->request, &why);
         if (r == 0 || session->request.role != ENROLL_WORKER)
                 return 0;
         if (r == -EADDRINUSE)

@@ -79,6 +79,7 @@ static int fill_request(struct tls_conn *c, const struct enroll_joiner *j, const
         snprintf(q->node_name, sizeof q->node_name, "%s", j->node_name);
         snprintf(q->node_address, sizeof q->node_address, "%s", j->address);
         snprintf(q->csr, sizeof q->csr, "%s", j->csr ? j->csr : "");
+        q->node_ips = j->node_ips;
         q->role = j->role;
         memcpy(q->joiner_pub, j->pub, sizeof q->joiner_pub);
         *t = (struct pki_transcript){ .cluster_id = cluster_id,

@@ -13,6 +13,7 @@ int enroll_connect(const char *host, uint16_t port, const char *local, unsigned 
 
 struct enroll_joiner {
         const char *token, *node_name, *address; /* address: from enroll_connect(), or advertised */
+        struct enroll_node_ips node_ips;
         enum enroll_role role;
         const char *csr; /* a worker's kubelet CSR in PEM, else NULL */
         const struct tls_pins *pins;

@@ -8,6 +8,8 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/profile.h"
 #include "agent/setup/approver/addresses.h"
+#include "agent/setup/approver/claims.h"
+#include "agent/setup/approver/declared.h"
 #include "agent/setup/enroll/clock.h"
 #include "agent/setup/enroll/name_claim.h"
 #include "agent/setup/enroll/server.h"
@@ -99,27 +101,65 @@ static int host_node(void *userdata, const char *name, const char *worker_addres
         return (int)name_claim_decide(node, record, worker_address);
 }
 
+/* Logs to the journal under systemd, and to stderr otherwise. */
+static void host_audit(void *userdata, int priority, const char *line) {
+        (void)userdata;
+        if (getenv("JOURNAL_STREAM"))
+                sd_journal_print(priority, "%s", line);
+        else
+                fprintf(stderr, "triarch: %s\n", line);
+}
+
 /* A pod's connections come from the address of its node, so the source address alone proves too little. */
-static int host_record(void *userdata, const char *name, const char *address, struct error *e) {
-        CLEANUP(jread_decref) json_t *record = NULL;
-        CLEANUP(kube_freep) struct kube *k = NULL;
-        const char *owner;
+static int check_source(void *userdata, const json_t *record, const struct enroll_request *q,
+                        struct error *e) {
+        const char *owner = addresses_owner(record, q->node_address);
         int r;
 
-        if ((r = open_kube(userdata, &k, e)) < 0 || (r = addresses_load(k, &record, e)) < 0)
-                return r;
-        owner = addresses_owner(record, address);
-        if (!*owner || !strcmp(owner, name))
-                return addresses_reset(k, name, address, e);
+        if (!*owner || !strcmp(owner, q->node_name))
+                return 0;
         if ((r = host_node(userdata, owner, NULL, e)) < 0)
                 return r;
         if (r == NAME_FREE) /* the owner is neither a master nor ready */
-                return addresses_reset(k, name, address, e);
+                return 0;
         error_set(e, EXIT_FAILED,
                   "the address %s belongs to the node %s. Join from another address. If that node no longer "
                   "exists, run `kubectl delete node %s` first",
-                  address, owner, owner);
+                  q->node_address, owner, owner);
         return -EADDRINUSE;
+}
+
+/* The node joins even without a declared address, and `status` then names it. */
+static bool may_have(struct enroll_host *h, const json_t *record, const json_t *nodes,
+                     const struct enroll_request *q, const char *address) {
+        const struct declarer who = { q->node_name, q->node_address, q->role == ENROLL_MASTER };
+        const struct declared_refusal refusal = declared_review(h->config, record, nodes, &who, address);
+        char line[1024];
+
+        if (!*refusal.text)
+                return true;
+        snprintf(line, sizeof line, "a node IP of %s is not approved: %s %s", q->node_name, address,
+                 refusal.text);
+        host_audit(h, LOG_WARNING, line);
+        return false;
+}
+
+static int host_record(void *userdata, const struct enroll_request *q, struct error *e) {
+        CLEANUP(jread_decref) json_t *record = NULL, *nodes = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        const char *addresses[ENROLL_NODE_IPS + 2] = { q->node_address };
+        size_t n = 1;
+        int r;
+
+        if ((r = open_kube(userdata, &k, e)) < 0 || (r = addresses_load(k, &record, e)) < 0 ||
+            (r = check_source(userdata, record, q, e)) < 0)
+                return r;
+        if (q->node_ips.n > 0 && (r = node_claims_list_nodes(k, false, &nodes, e)) < 0)
+                return r;
+        for (size_t i = 0; i < q->node_ips.n; i++)
+                if (may_have(userdata, record, nodes, q, q->node_ips.v[i]))
+                        addresses[n++] = q->node_ips.v[i];
+        return addresses_reset(k, q->node_name, addresses, e);
 }
 
 static int host_config(void *userdata, enum enroll_role role, char **ret, struct error *e) {
@@ -137,15 +177,6 @@ static int host_config(void *userdata, enum enroll_role role, char **ret, struct
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to render the shared configuration");
         return r;
-}
-
-/* Logs to the journal under systemd, and to stderr otherwise. */
-static void host_audit(void *userdata, int priority, const char *line) {
-        (void)userdata;
-        if (getenv("JOURNAL_STREAM"))
-                sd_journal_print(priority, "%s", line);
-        else
-                fprintf(stderr, "triarch: %s\n", line);
 }
 
 int enroll_host_init(struct enroll_host *h, const char *root, const struct config *c, struct enroll_ops *ret,

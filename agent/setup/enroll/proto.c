@@ -41,12 +41,16 @@ static json_t *hello_to_json(const struct enroll_hello *h) {
 
 static json_t *request_to_json(const struct enroll_request *q) {
         char pub[2 * PKI_X25519_SIZE + 1], proof[2 * PKI_MAC_SIZE + 1];
+        json_t *node_ips = q->node_ips.n ? json_array() : NULL;
 
         hex_encode(q->joiner_pub, PKI_X25519_SIZE, pub);
         hex_encode(q->proof, PKI_MAC_SIZE, proof);
-        return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:s}", "token", q->token_id, "role",
+        for (size_t i = 0; i < q->node_ips.n; i++)
+                json_array_append_new(node_ips, json_string(q->node_ips.v[i]));
+        return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:s, s:o*}", "token", q->token_id, "role",
                          enroll_role_name(q->role), "name", q->node_name, "address", q->node_address, "csr",
-                         q->csr, "clock_ns", (json_int_t)q->clock_ns, "joiner_key", pub, "proof", proof);
+                         q->csr, "clock_ns", (json_int_t)q->clock_ns, "joiner_key", pub, "proof", proof,
+                         "node_ips", node_ips);
 }
 
 static json_t *grant_to_json(const struct enroll_grant *g) {
@@ -148,6 +152,19 @@ static int take_csr(const char *csr, struct enroll_request *q) {
         return 0;
 }
 
+static int take_node_ips(const json_t *list, struct enroll_node_ips *ret) {
+        if (list && (!json_is_array(list) || json_array_size(list) > ENROLL_NODE_IPS))
+                return -EBADMSG;
+        for (; ret->n < json_array_size(list); ret->n++) {
+                const char *text = json_string_value(json_array_get(list, ret->n));
+
+                if (!text || check_address(text) < 0)
+                        return -EBADMSG;
+                snprintf(ret->v[ret->n], sizeof ret->v[0], "%s", text);
+        }
+        return 0;
+}
+
 static int request_from_json(const json_t *o, struct enroll_request *q) {
         char role[ENROLL_ROLE_SIZE];
         const char *csr = NULL;
@@ -167,7 +184,8 @@ static int request_from_json(const json_t *o, struct enroll_request *q) {
         if (r < 0)
                 return r;
         if ((r = enroll_role_parse(role, &q->role)) < 0 || (r = take_csr(csr, q)) < 0 ||
-            (r = check_name(q->node_name)) < 0)
+            (r = check_name(q->node_name)) < 0 ||
+            (r = take_node_ips(json_object_get(o, "node_ips"), &q->node_ips)) < 0)
                 return r;
         if (strlen(q->token_id) != PKI_TOKEN_ID ||
             strspn(q->token_id, "abcdefghijklmnopqrstuvwxyz0123456789") != PKI_TOKEN_ID)

@@ -2,16 +2,17 @@
  * 7644. Pure.
  *
  * A message is a 32-bit big-endian length, followed by that many bytes of one JSON object. Binary values are
- * lower-case hexadecimal. Every field is required. The decoder rejects wrong types, invalid names and
- * addresses, values that exceed their limit, duplicate keys, control characters (except the line breaks in
- * csr), and trailing data. It ignores unknown fields.
+ * lower-case hexadecimal. Fields are required unless noted. The decoder rejects wrong types, invalid names
+ * and addresses, values that exceed their limit, duplicate keys, control characters (except the line breaks
+ * in csr), and trailing data. It ignores unknown fields.
  *
  *   { "version": 2, "type": TYPE, "body": { ... } }
  *
  *   server  hello    cluster: its ID; clock_ns: the server's clock, ns since 1970 UTC
  *   joiner  request  token: its ID; role: master or worker; name: RFC 1123 subdomain; address: IPv4 or IPv6
  *                    in canonical form; csr: a worker's certificate request as PEM, "" for a master;
- *                    clock_ns; joiner_key; proof (pki/proof.h)
+ *                    clock_ns; joiner_key; proof (pki/proof.h); node_ips, optional: the kubelet's other
+ *                    addresses, in canonical form. The proof covers them only through the TLS session
  *   server  grant    bundle: encrypted
  *   server  refusal  instead of hello or grant: code, message, retry_s
  *
@@ -62,6 +63,13 @@ enum {
         ENROLL_TEXT_MAX = 64 * 1024, /* per payload entry */
 };
 
+/* The addresses in the kubelet's --node-ip, except the one that the joiner connects from. */
+enum { ENROLL_NODE_IPS = 2 };
+struct enroll_node_ips {
+        char v[ENROLL_NODE_IPS][46];
+        size_t n;
+};
+
 enum enroll_type { ENROLL_HELLO, ENROLL_REQUEST, ENROLL_GRANT, ENROLL_REFUSAL };
 /* Refusal codes. The joiner does not retry, unless stated otherwise. */
 enum enroll_code {
@@ -93,6 +101,7 @@ struct enroll_hello {
 };
 struct enroll_request {
         char token_id[PKI_TOKEN_ID + 1], node_name[254], node_address[46];
+        struct enroll_node_ips node_ips;
         enum enroll_role role;
         char csr[ENROLL_CSR_MAX]; /* a worker's kubelet CSR in PEM; "" for a master */
         int64_t clock_ns;

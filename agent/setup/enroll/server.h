@@ -36,9 +36,9 @@ struct enroll_ops {
         /* Returns true, with a message in *e, if a configuration rollout is in progress. Otherwise writes the
          * number of the current generation, if it is known. May be NULL. */
         bool (*changes)(void *userdata, int64_t *ret_generation, struct error *e);
-        /* Records the verified address of a node for its serving certificate. Returns -EADDRINUSE if it
-         * belongs to a master or to a Ready node. May be NULL. */
-        int (*record)(void *userdata, const char *name, const char *address, struct error *e);
+        /* Records the addresses of an admitted node for its serving certificate. Returns -EADDRINUSE if the
+         * one that it connects from belongs to a master or to a Ready node. May be NULL. */
+        int (*record)(void *userdata, const struct enroll_request *q, struct error *e);
 };
 
 enum { ENROLL_TOLD_MAX = 20 }; /* refusals logged per minute */

@@ -76,6 +76,7 @@ static int request_over(struct join *join, int fd, const char *local, struct enr
 
         snprintf(join->state.address, sizeof join->state.address, "%s", local);
         joiner->address = join->state.address;
+        joiner->node_ips = join_other_node_ips(join, join->ctx.config, local);
         /* From here on the token may be bound to this key, so the key must survive a crash. */
         if ((r = join_state_save(join->root, &join->state, e)) < 0)
                 return r;

@@ -2,6 +2,7 @@
  */
 #include "agent/base/common/jread.h"
 #include "agent/setup/approver/claims.h"
+#include "agent/setup/approver/declared.h"
 #include "pki/base64.h"
 #include "pki/cert.h"
 #include "pki/key.h"
@@ -280,6 +281,34 @@ static void test_each_refusal_has_its_remedy(void **state) {
         }
 }
 
+static void test_declared_addresses(void **state) {
+        static const struct {
+                struct declarer who;
+                const char *address, *refusal;
+        } cases[] = {
+                { { "w9", "192.0.2.29", false }, "2001:db8::29", "" },
+                { { "w9", "192.0.2.29", false }, "192.0.2.100", "is a VIP" },
+                { { "w9", "192.0.2.29", false }, "203.0.113.9", "is in the API server's certSANs" },
+                { { "m3", "192.0.2.3", true }, "203.0.113.9", "" },
+                { { "w9", "192.0.2.29", false }, "2001:db8::2", "belongs to the node m2" },
+                { { "w9", "192.0.2.29", false }, "192.0.2.26", "belongs to the node w1" }, /* only recorded */
+                { { "w9", "192.0.2.29", false }, "192.0.2.23", "" },   /* its Node was deleted */
+                { { "w1", "192.0.2.21", false }, "2001:db8::21", "" }, /* reinstalled */
+                { { "w9", "192.0.2.21", false }, "2001:db8::21", "" }, /* and renamed */
+        };
+        CLEANUP(jread_decref)
+        json_t *nodes = json_pack("[o, o]", node_of("m2", true, "192.0.2.2", "2001:db8::2"),
+                                  node_of("w1", false, "192.0.2.21", "2001:db8::21"));
+        const struct world *w = *state;
+
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                const struct declared_refusal got =
+                        declared_review(w->config, w->record, nodes, &cases[i].who, cases[i].address);
+
+                assert_string_equal(got.text, cases[i].refusal);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_names_and_addresses),
@@ -287,6 +316,7 @@ int main(void) {
                 cmocka_unit_test(test_master_address_on_no_interface),
                 cmocka_unit_test(test_the_object_around_the_request),
                 cmocka_unit_test(test_claims),
+                cmocka_unit_test(test_declared_addresses),
         };
 
         return cmocka_run_group_tests(tests, setup, teardown);

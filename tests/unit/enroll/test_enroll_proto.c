@@ -119,6 +119,11 @@ static void test_fields_are_strict(void **state) {
                 { "body", "csr", NULL },
                 { "body", "csr", "\"x\"" }, /* of a master */
                 { "body", "csr", "1" },
+                { "body", "node_ips", "\"192.0.2.1\"" },
+                { "body", "node_ips", "[1]" },
+                { "body", "node_ips", "[\"host2\"]" },
+                { "body", "node_ips", "[\"2001:DB8::1\"]" },
+                { "body", "node_ips", "[\"192.0.2.1\", \"192.0.2.2\", \"192.0.2.3\"]" },
                 { "body", "token", NULL },
                 { "body", "token", "\"abc12\"" },
                 { "body", "token", "\"abc1234\"" },

@@ -157,23 +157,24 @@ static void test_bound_token_signs_for_its_node_alone(void **state) {
 }
 
 /* Notes the call in the audit log. */
-static int record(void *userdata, const char *name, const char *address, struct error *e) {
+static int record(void *userdata, const struct enroll_request *q, struct error *e) {
         char line[400];
 
         (void)e;
-        snprintf(line, sizeof line, "recorded %s for %s", address, name);
+        snprintf(line, sizeof line, "recorded %s for %s, and %s", q->node_address, q->node_name,
+                 q->node_ips.v[0]);
         world_audit(userdata, 0, line);
         return 0;
 }
 
-static int fail_to_record(void *userdata, const char *name, const char *address, struct error *e) {
+static int fail_to_record(void *userdata, const struct enroll_request *q, struct error *e) {
         (void)userdata;
-        return error_set(e, EXIT_FAILED, "no answer about %s at %s", name, address);
+        return error_set(e, EXIT_FAILED, "no answer about %s at %s", q->node_name, q->node_address);
 }
 
-static int find_it_taken(void *userdata, const char *name, const char *address, struct error *e) {
+static int find_it_taken(void *userdata, const struct enroll_request *q, struct error *e) {
         (void)userdata;
-        error_set(e, EXIT_FAILED, "%s is not the address of %s", address, name);
+        error_set(e, EXIT_FAILED, "%s is not the address of %s", q->node_address, q->node_name);
         return -EADDRINUSE;
 }
 
@@ -190,9 +191,10 @@ static void test_address_is_recorded_only_for_an_admitted_worker(void **state) {
         s->w.server.ops.record = find_it_taken;
         expect_refusal(s, ENROLL_ADDRESS, "is not the address of n2");
         s->w.server.ops.record = record;
+        s->j.joiner.node_ips = (struct enroll_node_ips){ { "2001:db8::2" }, 1 };
         joining_run(&s->j, &s->w);
         assert_int_equal(s->j.r, 0);
-        assert_non_null(strstr(s->w.audit, "recorded " JOINER_ADDRESS " for n2"));
+        assert_non_null(strstr(s->w.audit, "recorded " JOINER_ADDRESS " for n2, and 2001:db8::2"));
         end(s);
 }
 

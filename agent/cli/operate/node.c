@@ -4,6 +4,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/prompt.h"
+#include "agent/base/config/profile.h"
 #include "agent/cli/change/workers_follow.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
@@ -81,7 +82,13 @@ static int node_approve(char *const *names, size_t n_names, bool all, bool yes, 
         if ((r = change_confirm(&(struct change_flags){ .yes = yes }, e)) < 0 ||
             (r = node_claims_approve(k, &claims, e)) < 0)
                 return r;
-        printf("Approved %zu address%s.\n", claims.n, claims.n == 1 ? "" : "es");
+        if (profile_signs_kubelets(c))
+                printf("Approved %zu address%s.\n", claims.n, claims.n == 1 ? "" : "es");
+        else /* the operator approves the workers before the setting is enabled */
+                printf("Recorded %zu address%s. The kubelets get no serving certificates until you set "
+                       "`kubeletServingCertificates` to `signed` or `verified` with `triarch config "
+                       "apply`.\n",
+                       claims.n, claims.n == 1 ? "" : "es");
         return 0;
 }
 

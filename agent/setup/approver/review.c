@@ -178,20 +178,28 @@ static void review_names(const struct config *c, const json_t *record, const str
         }
 }
 
+/* The API server sets the user and the groups. */
+const char *review_sender(const json_t *csr) {
+        const json_t *spec = json_object_get(csr, "spec");
+        const char *user = json_text(spec, "username");
+
+        if (strncmp(user, NODE_USER, strlen(NODE_USER)) != 0 ||
+            !count(json_object_get(spec, "groups"), "system:nodes"))
+                return NULL;
+        return user + strlen(NODE_USER);
+}
+
 void review_request(const struct config *c, const json_t *record, const json_t *csr, struct review *ret) {
         const json_t *spec = json_object_get(csr, "spec"), *status = json_object_get(csr, "status");
-        const char *user = json_text(spec, "username"); /* the API server sets this and the groups */
+        const char *user = review_sender(csr);
         CLEANUP(freep) char *pem = NULL;
         struct pki_serving_request q;
         struct pki_error why = { 0 };
 
         *ret = (struct review){ 0 };
         if (strcmp(json_text(spec, "signerName"), "kubernetes.io/kubelet-serving") != 0 ||
-            json_array_size(json_object_get(status, "conditions")) > 0 ||
-            strncmp(user, NODE_USER, strlen(NODE_USER)) != 0 ||
-            !count(json_object_get(spec, "groups"), "system:nodes"))
+            json_array_size(json_object_get(status, "conditions")) > 0 || !user)
                 return;
-        user += strlen(NODE_USER);
         snprintf(ret->node, sizeof ret->node, "%s", user);
         if (!is_for_server_only(json_object_get(spec, "usages")))
                 decide(ret, REVIEW_REFUSED, "the usages are not those of a serving certificate");

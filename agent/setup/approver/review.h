@@ -21,6 +21,8 @@ struct review {
         char why[1024]; /* for the last two verdicts; may contain text from the node */
 };
 
+/* Returns the name of the node that has sent a CertificateSigningRequest, or NULL. Borrowed. Pure. */
+const char *review_sender(const json_t *csr);
 /* Reviews a CertificateSigningRequest on the master whose configuration is `c`. That master also approves its
  * own requests for the addresses of its interfaces. */
 void review_request(const struct config *c, const json_t *record, const json_t *csr, struct review *ret);

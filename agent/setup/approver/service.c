@@ -24,16 +24,18 @@ struct approver {
         const struct config *config;
         struct kube *kube;
         json_t *record;
-        bool pending;  /* a request was left pending */
-        bool recorded; /* the record has changed since the requests were listed */
-        bool again;    /* the requests are being listed again, and were reported before */
-        int failure;   /* of an approval, with `error` */
+        json_t *reported; /* {NODE: its last request that has caused an Event} */
+        bool pending;     /* a request was left pending */
+        bool recorded;    /* the record has changed since the requests were listed */
+        bool again;       /* the requests are being listed again, and were reported before */
+        int failure;      /* of an approval, with `error` */
         struct error error;
 };
 
 static void approver_done(struct approver *a) {
         kube_free(a->kube);
         json_decref(a->record);
+        json_decref(a->reported);
 }
 
 static const char *name_of(const json_t *object) {
@@ -101,6 +103,18 @@ static void report(const struct approver *a, const json_t *csr, const struct rev
                  unknown ? review->node : "", unknown ? "` on a master" : "");
         clean_line(stdout, "%s", text);
         create_event(a, review->node, text);
+        json_object_set_new(a->reported, review->node, json_string(name_of(csr)));
+}
+
+/* The operator may approve a request, and so may a joining master, whose Node has no role yet. */
+static void withdraw_report(const struct approver *a, const json_t *csr) {
+        const char *node = review_sender(csr);
+
+        if (!node || strcmp(json_text(a->reported, node), name_of(csr)) != 0 ||
+            !kube_condition(csr, "Approved"))
+                return;
+        delete_event(a, node);
+        json_object_del(a->reported, node);
 }
 
 static int on_request(void *userdata, const json_t *csr, bool deleted) {
@@ -109,6 +123,7 @@ static int on_request(void *userdata, const json_t *csr, bool deleted) {
 
         if (deleted || a->failure < 0)
                 return 0;
+        withdraw_report(a, csr);
         review_request(a->config, a->record, csr, &review);
         if (review.verdict == REVIEW_APPROVED)
                 approve(a, csr, &review);
@@ -159,7 +174,7 @@ static int review_pending(struct approver *a, struct error *e) {
 
 /* Serves until a request fails or a watch ends. */
 static int watch(const struct config *c, const struct kube_identity *who, struct error *e) {
-        CLEANUP(approver_done) struct approver a = { .config = c };
+        CLEANUP(approver_done) struct approver a = { .config = c, .reported = json_object() };
         CLEANUP(kube_watch_freep) struct kube_watch *w = NULL;
         int r;
 

@@ -33,6 +33,7 @@ void findings_exchange_done(struct findings_exchange *x) {
         node_findings_done(&x->releases);
         node_findings_done(&x->from_api);
         deleted_done(&x->deleted);
+        approvals_done(&x->approvals);
         silence_done(&x->silence);
         free(x->published);
         free(x->stored);
@@ -78,9 +79,11 @@ static char *render(const struct findings_exchange *x, enum scope scope, int64_t
         memcpy(stamp.node, x->node, sizeof stamp.node);
         append(list, &x->from_api);
         append(list, &x->deleted.own);
+        append(list, &x->approvals.own);
         if (scope == WHOLE_CLUSTER) {
                 append(list, &x->deleted.cluster);
                 append(list, &x->others);
+                append(list, &x->approvals.cluster);
         }
         if (valid_s && *x->node)
                 json_array_append_new(list, node_stamp_json(&stamp));
@@ -130,6 +133,7 @@ void findings_exchange_check_api(struct findings_exchange *x, const struct confi
         if (!k)
                 return;
         deleted_update(&x->deleted, k, master, in_rollout);
+        approvals_update(&x->approvals, k, master);
         if (recheck_recovery(k, master, &x->from_api, &now, &e) < 0)
                 return;
         node_findings_done(&x->from_api);
@@ -359,6 +363,7 @@ void findings_exchange_collect(struct findings_exchange *x, const struct config 
                         node_findings_copy(&x->others, &x->releases.v[i]);
                 x->collected_us = monotonic_us();
                 read_scheduling(x, master, k);
+                approvals_update(&x->approvals, k, master);
         } else {
                 node_findings_done(&c.masters);
                 silence_done(&x->silence);

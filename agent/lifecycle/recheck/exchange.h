@@ -7,6 +7,7 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/lifecycle/recheck/approvals.h"
 #include "agent/lifecycle/recheck/deleted.h"
 #include "agent/lifecycle/recheck/lease_clocks.h"
 #include "agent/lifecycle/recheck/reserve.h"
@@ -19,6 +20,7 @@ struct findings_exchange { /* starts as zeros, except `worker`; all pointers are
         struct node_findings own, others;
         struct node_findings from_api; /* also its own, from the last round in which the API answered */
         struct deleted deleted;
+        struct approvals approvals;
         enum node_scheduling scheduling; /* of this node, if it lacks a memory reserve */
         char *published, *stored;        /* the last texts for the Node and for the file */
         int64_t publish_us;              /* when the stamp on the Node is renewed */
@@ -39,13 +41,13 @@ void findings_exchange_done(struct findings_exchange *x);
 void findings_exchange_begin(struct findings_exchange *x, const struct config *c);
 /* Records that a round has ended. */
 void findings_exchange_stamp(struct findings_exchange *x);
-/* Updates `from_api` and `deleted` on a master. */
+/* Updates `from_api`, `deleted` and `approvals` on a master. */
 void findings_exchange_check_api(struct findings_exchange *x, const struct config *master, bool in_rollout);
 /* Writes NODE_FINDINGS_FILE. */
 void findings_exchange_store(struct findings_exchange *x);
 /* Puts `own` on this node's Node. `master` is NULL on a worker. */
 void findings_exchange_publish(struct findings_exchange *x, const struct config *master);
-/* Reads `scheduling` and `others`, and stores the latter, unless `master` is NULL. */
+/* Reads `scheduling`, `approvals` and `others`, and stores them, unless `master` is NULL. */
 void findings_exchange_collect(struct findings_exchange *x, const struct config *master);
 
 #endif

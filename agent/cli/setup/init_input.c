@@ -9,6 +9,7 @@
 #include "agent/base/config/node_ip.h"
 #include "agent/base/config/reserve.h"
 #include "agent/base/util/file.h"
+#include "agent/cli/setup/init_defaults.h"
 #include "agent/machine/host/kubelet_settings.h"
 #include "agent/machine/runtime/cri_detect.h"
 #include "agent/setup/init/phase_kube.h"
@@ -248,7 +249,7 @@ int init_input_import(struct init_input *in, struct error *e) {
                 return r;
         for (size_t i = 0; i < in->manifests.input.warnings.n; i++)
                 in->warn(in->userdata, in->manifests.input.warnings.items[i]);
-        return encryption_at_init(in->ctx.root, c, c->profile == PROFILE_HARDENED, &in->ring, e);
+        return init_defaults_apply(in, e);
 }
 
 /* Checks that the agent can read the file that init stores. With the defaults and the detected addresses, it

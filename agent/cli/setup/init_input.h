@@ -9,6 +9,17 @@
 #include "agent/state/render/encryption.h"
 #include "agent/state/render/file_set.h"
 
+/* What a run of init works on. Only INIT_NEW_CLUSTER gets the defaults of init_defaults.h. */
+enum init_target {
+        INIT_STORED_CLUSTER, /* the stored configuration decides */
+        /* The API server's manifest decides. It is from kubeadm, a single phase, or an interrupted init of
+         * any release, which writes it before the configuration. */
+        INIT_EXISTING_MANIFEST,
+        INIT_SOME_PHASES,   /* a single phase, or an init that skips the API server's manifest */
+        INIT_EXISTING_DATA, /* etcd's data directory has a database, such as a restored backup */
+        INIT_NEW_CLUSTER,
+};
+
 struct init_input {
         /* Set by the caller */
         struct phase_ctx
@@ -22,6 +33,7 @@ struct init_input {
         struct file_set files;
         struct manifest_set manifests;
         struct keyring ring;
+        enum init_target target; /* set by init_input_import() */
 };
 
 /* The steps, in their order. Each returns 0, or a negative errno with *e. */
@@ -32,7 +44,7 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
                      const struct config_flags *flags, struct error *e);
 /* Finds the interface and the node IP on this machine. The node IP of an earlier init stays. */
 int init_input_resolve(struct init_input *in, struct error *e);
-/* Reads the shared files and the manifests, and decides on the encryption of Secrets. */
+/* Reads the shared files and the manifests, and applies the defaults of a new cluster. */
 int init_input_import(struct init_input *in, struct error *e);
 /* Renders and checks the files that init would write. Returns -E2BIG if the configuration is too large. */
 int init_input_check(struct init_input *in, struct error *e);

@@ -149,6 +149,10 @@ bool phase_will_run(const struct config *c, const char *name) {
         return !p->sub && !skipped(c, p, "");
 }
 
+bool phase_will_run_sub(const struct config *c, const char *name, const char *sub) {
+        return !skipped(c, phase_find(name), sub);
+}
+
 /* Runs the sub-phases one by one, so that each can be skipped. */
 static int run_subs(struct phase_ctx *ctx, const struct phase *p, struct error *e) {
         char sub[64];

@@ -41,6 +41,8 @@ bool phase_needs_no_address(const struct phase *p, const char *sub);
 int phase_check_skips(const struct config *c, struct error *e);
 /* Tells whether config->skip_phases leaves any part of the phase to run. */
 bool phase_will_run(const struct config *c, const char *name);
+/* Does the same for one sub-phase. */
+bool phase_will_run_sub(const struct config *c, const char *name, const char *sub);
 /* Runs one phase with all its sub-phases, except those that config->skip_phases names. */
 int phase_run(struct phase_ctx *ctx, const char *name, struct error *e);
 /* Runs all phases in the order of init, except those that config->skip_phases names. `wait_us` is the timeout

@@ -1,6 +1,7 @@
 #include "agent/cli/setup/init_defaults.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/cli/setup/init_kubelets.h"
 #include <errno.h>
 
 /* A directory that cannot be read does not count as empty. */
@@ -36,5 +37,6 @@ static int default_encryption(struct init_input *in, struct error *e) {
 
 int init_defaults_apply(struct init_input *in, struct error *e) {
         in->target = init_target_find(in);
+        init_default_kubelets(in);
         return default_encryption(in, e);
 }

@@ -29,7 +29,8 @@ struct init_input {
 
         /* Owned */
         struct config *config;
-        struct config *stored; /* this machine's configuration file, or NULL */
+        struct config *stored;          /* this machine's configuration file, or NULL */
+        const char *unmanaged_kubelets; /* why a new cluster lacks that default; static, or NULL */
         struct file_set files;
         struct manifest_set manifests;
         struct keyring ring;

@@ -4,6 +4,7 @@
 #include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"
 #include "agent/state/render/output.h"
+#include "agent/state/render/static_pod.h"
 #include "templates/data.h"
 #include <errno.h>
 #include <openssl/sha.h>
@@ -104,18 +105,29 @@ int profile_restrict_kubelet(const char *root, struct error *e) {
         return 0;
 }
 
+/* Init keeps the manifest that refers to the key, and its own checks report the file as lost. */
+static bool init_finds_key_lost(const struct phase_ctx *ctx) {
+        CLEANUP(static_pod_done) struct static_pod manager = {};
+        const bool is_init = ctx->one_phase || ctx->binds_admins;
+
+        if (!is_init || static_pod_load(ctx->root, "kube-controller-manager", &manager, NULL) < 0)
+                return false;
+        return *(static_pod_flag(&manager, "cluster-signing-key-file") ?: "");
+}
+
 int profile_validate(const struct phase_ctx *ctx, struct error *e) {
         const struct config *c = ctx->config;
         const struct name_values *args = &c->controller_manager.extra_args;
 
         if (ctx->join || ctx->guess || c->witness || !profile_signs_kubelets(c) ||
             !render_external_ca(ctx, "ca") || config_argument(args, "cluster-signing-key-file") ||
-            config_argument(args, "cluster-signing-kubelet-serving-key-file"))
+            config_argument(args, "cluster-signing-kubelet-serving-key-file") || init_finds_key_lost(ctx))
                 return 0;
         return error_set(
                 e, EXIT_INPUT,
                 "the cluster cannot sign the kubelets' serving certificates, because its CA is external "
-                "(%s/ca.key does not exist). Set `kubeletServingCertificates: unmanaged` in the "
+                "(%s/ca.key does not exist). Restore that file, or set `kubeletServingCertificates: "
+                "unmanaged` in the "
                 "AgentConfiguration",
                 c->cert_dir);
 }

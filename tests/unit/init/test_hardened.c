@@ -189,11 +189,10 @@ static void test_the_default_profile_is_kubeadms(void **state) {
 
         assert_int_equal(init(*state, AGENT, "--profile=default"), 0);
         assert_int_equal(evaluate(*state, true, failed), 65);
-        assert_string_equal(
-                failed, "1.1.12 1.2.5 1.2.15 1.2.16 1.2.17 1.2.18 1.2.19 1.2.30 1.3.2 1.4.1 4.1.1 4.1.9 ");
+        assert_string_equal(failed,
+                            "1.1.12 1.2.15 1.2.16 1.2.17 1.2.18 1.2.19 1.2.30 1.3.2 1.4.1 4.1.1 4.1.9 ");
         config = tree_get(*state, TRIARCH_CONFIG_FILE); /* older releases must still read it */
         assert_null(strstr(config, "profile"));
-        assert_null(strstr(config, "kubeletServingCertificates"));
         assert_int_equal(access(tmp_path(*state, PROFILE_DIR, path), F_OK), -1);
 }
 
@@ -309,10 +308,87 @@ static void test_signed_kubelets_without_the_profile(void **state) {
         expect_setting(*state, API, "kubelet-certificate-authority", KUBE_CA_CRT);
         expect_setting(*state, API, "profiling", "unset");
         assert_int_equal(unlink(tmp_path(*state, KUBE_PKI_DIR "/ca.key", path)), 0);
+        assert_int_equal(unlink(tmp_path(*state, KUBE_MANIFESTS_DIR "/kube-controller-manager.yaml", path)),
+                         0);
         assert_int_equal(init(*state, AGENT "kubeletServingCertificates: verified\n", NULL), EXIT_INPUT);
         assert_contains(out, "its CA is external");
         assert_int_equal(init(*state, AGENT, "--profile=hard"), EXIT_INPUT);
         assert_contains(out, "hardened");
+}
+
+static bool has_default(void *root) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        char path[PATH_MAX];
+
+        assert_int_equal(config_load(tmp_path(root, TRIARCH_CONFIG_FILE, path), NULL, &c, NULL), 0);
+        return c->kubelet_certs == KUBELET_CERTS_VERIFIED;
+}
+
+static void test_a_new_cluster_verifies_kubelets(void **state) {
+        char path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT, NULL), 0);
+        expect_setting(*state, "kubelet", "serverTLSBootstrap", "true");
+        expect_setting(*state, API, "kubelet-certificate-authority", KUBE_CA_CRT);
+        assert_int_equal(init(*state, AGENT, NULL), 0);
+        assert_contains(out, "nothing was changed");
+        /* An init that was interrupted before it stored the configuration. */
+        assert_int_equal(unlink(tmp_path(*state, TRIARCH_CONFIG_FILE, path)), 0);
+        assert_int_equal(init(*state, AGENT, NULL), 0);
+        assert_true(has_default(*state));
+}
+
+static void test_an_existing_cluster_gets_no_default(void **state) {
+        char path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT "kubeletServingCertificates: unmanaged\n", NULL), 0);
+        assert_int_equal(unlink(tmp_path(*state, TRIARCH_CONFIG_FILE, path)), 0);
+        for (int run = 0; run < 2; run++) { /* with only the manifests, then with the configuration */
+                assert_int_equal(init(*state, AGENT, NULL), 0);
+                assert_false(has_default(*state));
+        }
+}
+
+static void test_settings_that_keep_the_default_off(void **state) {
+#define FLAG(name, value)                                                                                    \
+        "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"                                 \
+        "nodeRegistration: {kubeletExtraArgs: [{name: " name ", value: '" value "'}]}\n"
+        static const char *const cases[][2] = {
+                { AGENT KUBELET "serverTLSBootstrap: false\n", "keep it from requesting" },
+                { AGENT KUBELET "featureGates: {RotateKubeletServerCertificate: false}\n", "keep it from" },
+                { AGENT FLAG("rotate-server-certificates", "false"), "keep it from requesting" },
+                { AGENT FLAG("cloud-provider", "external"), "a cloud provider" },
+                { AGENT CLUSTER
+                  "controllerManager: {extraArgs: [{name: controllers, value: '*,-csrsigning'}]}\n",
+                  "keep kube-controller-manager from signing" },
+                { AGENT CLUSTER
+                  "apiServer: {extraArgs: [{name: kubelet-certificate-authority, value: " KUBE_CA_CRT "}]}\n",
+                  "you have set --kubelet-certificate-authority" },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                char root[PATH_MAX];
+
+                snprintf(root, sizeof root, "%s/%zu", (char *)*state, i);
+                assert_int_equal(mkdir(root, 0700), 0);
+                assert_int_equal(init(root, cases[i][0], NULL), 0);
+                assert_contains(out, cases[i][1]);
+                assert_false(has_default(root));
+        }
+}
+
+static void test_an_external_ca_keeps_the_default_off(void **state) {
+        static const char *const gone[] = { KUBE_PKI_DIR "/ca.key", TRIARCH_CONFIG_FILE,
+                                            KUBE_MANIFESTS_DIR "/kube-apiserver.yaml",
+                                            KUBE_MANIFESTS_DIR "/kube-controller-manager.yaml" };
+        char path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT "kubeletServingCertificates: unmanaged\n", NULL), 0);
+        for (size_t i = 0; i < ARRAY_SIZE(gone); i++)
+                assert_int_equal(unlink(tmp_path(*state, gone[i], path)), 0);
+        assert_int_equal(init(*state, AGENT, NULL), 0);
+        assert_contains(out, "serving certificates, because the cluster's CA is external");
+        assert_false(has_default(*state));
 }
 
 static void test_the_older_audit_policy_is_accepted_and_updated(void **state) {
@@ -347,6 +423,10 @@ int main(void) {
                 tmp_test(test_node_specific_certificates_need_a_decision),
                 tmp_test(test_a_repair_creates_no_key),
                 tmp_test(test_signed_kubelets_without_the_profile),
+                tmp_test(test_a_new_cluster_verifies_kubelets),
+                tmp_test(test_an_existing_cluster_gets_no_default),
+                tmp_test(test_settings_that_keep_the_default_off),
+                tmp_test(test_an_external_ca_keeps_the_default_off),
                 tmp_test(test_the_older_audit_policy_is_accepted_and_updated),
         };
 

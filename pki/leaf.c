@@ -126,6 +126,7 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
                 r = load_conf(p, row, path, ret, &crt, e);
         else
                 r = pki_load_cert(path, &crt, e);
+        ret->rotated = rotated;
         ret->external = foreign || rotated || pki_has_foreign_issuer(p, row, crt);
         ret->optional = r == -ENOENT && row->flags & PKI_OPTIONAL;
         if (r < 0)

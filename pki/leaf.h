@@ -16,6 +16,7 @@ struct pki_leaf {
         bool optional;          /* it is missing, and a healthy master may lack it */
         bool outdated_ca;       /* its kubeconfig has only an earlier certificate of the CA */
         bool unfit;             /* its key is missing or does not match */
+        bool rotated;           /* the kubelet requests this certificate itself; it is also external */
         bool external;          /* not signed locally: the CA is external, or another CA signed it */
         time_t begins, ends;    /* 0 when missing. During a rotation, the CA that expires next counts */
         unsigned char hash[32]; /* SHA-256 fingerprint, to compare with what a server presents */

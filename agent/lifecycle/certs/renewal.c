@@ -257,6 +257,8 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
 
         if (leaf->missing)
                 return r->o->name || !leaf->optional;
+        if (leaf->rotated && !r->o->name && !r->o->due)
+                return false; /* "all" must not fail because the kubelet renews this one */
         if (!is_offline_root(r->o->root) && served_port_of(r->o->config, leaf->name, &port))
                 serving_add(&r->serving, leaf, &port);
         cert = serving_find(&r->serving, leaf->name);

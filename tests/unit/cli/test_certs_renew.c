@@ -85,6 +85,21 @@ static void test_one_that_fails(void **state) {
         assert_non_null(strstr(out, "renewed scheduler.conf: "));
 }
 
+static void test_all_skips_what_the_kubelet_rotates(void **state) {
+        char file[PATH_MAX], path[PATH_MAX];
+
+        make_master(*state);
+        put(*state, "/var/lib/kubelet/pki/kubelet-server-1.pem", "", 0600);
+        assert_int_equal(rename(tmp_path(*state, CERT_DIR "/apiserver.crt", path),
+                                tmp_path(*state, "/var/lib/kubelet/pki/kubelet-server-1.pem", file)),
+                         0);
+        assert_int_equal(link(file, path), 0);
+        assert_int_equal(
+                symlink(file, tmp_path(*state, "/var/lib/kubelet/pki/kubelet-server-current.pem", path)), 0);
+        assert_int_equal(run(*state, "certs", "renew", NULL, NULL), 0);
+        assert_int_equal(run(*state, "certs", "renew", "kubelet-server", NULL), 1);
+}
+
 static void test_nothing_to_do_here(void **state) {
         static const char alone[] =
                 "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"
@@ -171,9 +186,13 @@ static void test_kubeconfig_limits(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_only_what_is_due), tmp_test(test_json),
-                tmp_test(test_one_that_fails),   tmp_test(test_nothing_to_do_here),
-                tmp_test(test_kubeconfig),       tmp_test(test_kubeconfig_limits),
+                tmp_test(test_only_what_is_due),
+                tmp_test(test_json),
+                tmp_test(test_one_that_fails),
+                tmp_test(test_nothing_to_do_here),
+                tmp_test(test_kubeconfig),
+                tmp_test(test_kubeconfig_limits),
+                tmp_test(test_all_skips_what_the_kubelet_rotates),
         };
 
         return cmocka_run_group_tests_name("certs_renew", tests, NULL, NULL);

@@ -6,8 +6,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/changes.sh"
 plain_text=never-stored-or-logged
 
 # One master and the worker.
-small_cluster() {
+small_cluster() { # [LINE_OF_THE_AGENT_CONFIGURATION]
         machines_fresh host1 "$worker"
+        [ $# = 0 ] || on host1 sed -i "/^kind: AgentConfiguration/a $1" /root/lab/cluster.yaml
         machines=(host1)
         timed on host1 triarch init "${init_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "init exited with $status"; }

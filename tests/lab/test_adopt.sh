@@ -59,7 +59,13 @@ kill_adopt_at() { # PATTERN of the last line that it prints
         expect "the address is at host1 alone" holder_is host1
 }
 
-cluster_ensure
+machines_fresh
+on host1 tee /root/as-kubeadm.yaml >/dev/null <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, kubeletServingCertificates: unmanaged}'
+timed on host1 triarch init "${init_options[@]}" --config /root/as-kubeadm.yaml
+[ "$status" = 0 ] || die "init exited with $status: $(cat "$log")"
+cluster_join host2
+cluster_join host3
+cluster_settle 120
 for i in 1 2 3; do
         to_keepalived "host$i" $((160 - 20 * i))
 done

@@ -22,11 +22,11 @@ rejoin_from_known_address() {
 }
 
 use_profile default
-small_cluster
+small_cluster 'kubeletServingCertificates: unmanaged'
 worker_syncs_often
 k create secret generic before-switch --from-literal "key=$plain_text" >/dev/null
 k run privileged --image lab.invalid/workload:1 --privileged -- serve >/dev/null
-edit host1 "agent['profile'] = 'hardened'"
+edit host1 "agent['profile'] = 'hardened'; agent['kubeletServingCertificates'] = 'verified'"
 shown=12 run host1 config apply -f /root/F "${quickly[@]}"
 expect "the switch needs the worker's address" exited 2 "node approve $worker"
 expect "the preview lists the privileged pod" said 'would reject pod default/privileged: privileged'

@@ -17,7 +17,9 @@ mark
 for name in "${machines[@]}"; do
         before=$(on "$name" cat /etc/kubernetes/pki/apiserver.crt)
         shown=0 run "$name" certs renew
-        expect "$name: 14 certificates or more are renewed" [ "$((status == 0 && $(grep -c ^renewed "$log") >= 14))" = 1 ]
+        least=14
+        ! on "$name" test -L /var/lib/kubelet/pki/kubelet-server-current.pem || least=13 # the kubelet renews that one
+        expect "$name: $least certificates or more are renewed" [ "$((status == 0 && $(grep -c ^renewed "$log") >= least))" = 1 ]
         expect "$name: the API server's is new" [ "$(on "$name" cat /etc/kubernetes/pki/apiserver.crt)" != "$before" ]
         expect "$name: the API server serves it" wait_until 90 serves_its_file "$name"
 done

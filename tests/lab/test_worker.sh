@@ -37,6 +37,24 @@ worker_status_says() { # REGEX
         [ "$status" = 0 ] && grep -E "$1" "$log"
 }
 
+admin() { on host1 kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout 10s "$@"; }
+
+# The API server connects as it does for `kubectl logs`.
+reaches_kubelet() { # NODE
+        admin get --raw "/api/v1/nodes/$1/proxy/healthz"
+}
+
+# The certificate has the right names, so the kubelet keeps it.
+serve_foreign_certificate() {
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -keyout - -subj "/O=system:nodes/CN=system:node:$worker" \
+                -addext "subjectAltName=DNS:$worker,IP:${machine_address[$worker]}" 2>/dev/null |
+                on "$worker" sh -c 'cat >/var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet'
+}
+
+kubelet_is_foreign() {
+        [[ $(reaches_kubelet "$worker" 2>&1 || true) == *"certificate signed by unknown authority"* ]]
+}
+
 cluster_ensure
 machine_wipe "$worker"
 machine_boot "$worker"
@@ -63,6 +81,9 @@ expect "what was refused left nothing" cmp "$lab_out/worker.before" "$lab_out/wo
 join_worker $words
 say "  join --worker on $worker: $seconds s, status $status"
 [ "$status" = 0 ] || { cat "$log"; fail "join --worker"; cluster_report; on "$worker" journalctl --no-pager -n 30 -u kubelet; finish; }
+for name in "$worker" "${machines[@]}"; do
+        expect "the API server accepts the certificate of the kubelet on $name" wait_until 20 reaches_kubelet "$name"
+done
 conf=/etc/kubernetes/kubelet.conf
 expect "its kubelet talks to the virtual address" on "$worker" grep -q "server: \"https://$vip:6443\"" $conf
 expect "with the certificate that the kubelet renews" on "$worker" \
@@ -90,6 +111,8 @@ expect "also with --check, and without a warning" wait_until 120 omits '^warning
 on "$worker" systemctl -q disable kubelet
 expect "it shows the worker's own findings" worker_status_says "^warning +$worker .Service-kubelet"
 on "$worker" systemctl -q enable kubelet
+serve_foreign_certificate
+expect "a kubelet with a foreign certificate is refused" wait_until 60 kubelet_is_foreign
 timed on "$worker" triarch reset --force
 expect "reset stops that watch" on "$worker" sh -c '! systemctl -q is-active triarch-node-images'
 expect "reset stops its containers" [ -z "$(on "$worker" ctr -n k8s.io tasks list -q 2>&1)" ]

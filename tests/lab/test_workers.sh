@@ -23,6 +23,9 @@ kubeadm_worker() {
         [ "$status" = 0 ] || { cat "$log"; die "kubeadm join exited with $status"; }
         on "$second" tee -a $config >/dev/null <<<'maxPods: 77'
         expect "a worker that kubeadm joined is manual" poll 60 node_is "$second" "worker +Ready .* manual$"
+        expect "status names it, because its addresses are not approved" poll 90 on host1 sh -c "triarch status | grep 'triarch node approve $second'"
+        run host1 node approve "$second" --yes
+        expect "the API server reaches its kubelet after the approval" poll 60 k get --raw "/api/v1/nodes/$second/proxy/healthz"
         run "$second" node enable
         expect "one command enables it" exited 0
 }

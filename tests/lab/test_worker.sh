@@ -55,7 +55,17 @@ kubelet_is_foreign() {
         [[ $(reaches_kubelet "$worker" 2>&1 || true) == *"certificate signed by unknown authority"* ]]
 }
 
+etcd_files_have() { # TEXT
+        on host1 grep -rqaF "$1" /var/lib/etcd/member
+}
+
 cluster_ensure
+# The ConfigMap is written later, and shows that the search would find the Secret.
+admin create secret generic at-rest --from-literal key=text-of-a-secret >/dev/null
+admin create configmap at-rest --from-literal key=text-of-a-configmap >/dev/null
+expect "a ConfigMap is readable in etcd's files" wait_until 20 etcd_files_have text-of-a-configmap
+! etcd_files_have text-of-a-secret || fail "a Secret is readable in etcd's files"
+admin delete secret,configmap at-rest >/dev/null
 machine_wipe "$worker"
 machine_boot "$worker"
 expect "without a cluster, every command says what it needs" check_commands "$worker" none

@@ -114,6 +114,7 @@ static int add_keys(const struct enroll_server *s, struct enroll_payload *payloa
         const struct key_id *missing;
 
         keyring_load(s->root, s->cert_dir, &keys, &payload->keys);
+        ring_files_load(s->root, s->cert_dir, &payload->ring);
         keyring_load_signers(s->root, s->cert_dir, NULL, &rotations, &payload->keys);
         if ((signer = keyring_missing_signer(&payload->keys, NULL, &rotations))) {
                 error_set(e, EXIT_FAILED,

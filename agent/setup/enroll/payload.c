@@ -109,6 +109,10 @@ int enroll_payload_encode(const struct enroll_payload *payload, char **ret, size
 
         if (!o)
                 return -ENOMEM;
+        if (payload->ring.n > 0) {
+                if (json_object_set_new(o, "ring", ring_files_to_json(&payload->ring)) < 0)
+                        return -ENOMEM;
+        }
         if (*payload->machine) {
                 if (json_object_set_new(o, "machine", json_string(payload->machine)) < 0)
                         return -ENOMEM;
@@ -191,6 +195,8 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
                 if ((r = keyring_from_json(json_object_get(o, "keys"), &payload->keys)) < 0)
                         return r;
         }
+        if ((r = ring_files_from_json(json_object_get(o, "ring"), &payload->ring)) < 0)
+                return r;
         payload->digests = json_incref(json_object_get(o, "digests"));
         payload->generation = json_int(o, "generation") > 0 ? json_int(o, "generation") : 0;
         payload->position = (unsigned)position;
@@ -267,5 +273,6 @@ void enroll_payload_done(struct enroll_payload *payload) {
         payload->config = payload->certificate = NULL;
         file_set_done(&payload->files);
         keyring_done(&payload->keys);
+        ring_files_done(&payload->ring);
         json_decref(TAKE_PTR(payload->digests));
 }

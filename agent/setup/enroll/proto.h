@@ -26,6 +26,7 @@
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/state/render/named_files.h),
  *     "keys": only if Secrets are encrypted or a key was rotated (agent/state/keys/ring.h),
+ *     "ring": all encryption keys that the server keeps, if any (agent/state/keys/ring_files.h),
  *     "generation": the number of the cluster's current generation, if the server knows it,
  *     "replaces": only for a token from `master replace` (agent/state/members/master_ref.h) }
  *
@@ -44,7 +45,7 @@
 #include "agent/base/common/release.h"
 #include "agent/machine/host/identity.h"
 #include "agent/setup/enroll/role.h"
-#include "agent/state/keys/ring.h"
+#include "agent/state/keys/ring_files.h"
 #include "agent/state/members/master_ref.h"
 #include "agent/state/render/file_set.h"
 #include "pki/pki.h"
@@ -168,6 +169,7 @@ struct enroll_payload {
         struct etcd_members members;      /* master: the members before this join */
         struct master_ref replaces;       /* master: the master that it replaces */
         struct keyring keys;              /* master: the keys that the configuration names */
+        struct ring_files ring;           /* master: all encryption keys, for older backups */
         struct file_set files;            /* master: the shared files; owned */
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
         char release[RELEASE_SIZE];       /* of the server; "" if it does not say */

@@ -34,7 +34,8 @@ static int store_files(struct join *join, const struct enroll_payload *payload, 
         const struct file_set *files = &payload->files;
         int r;
 
-        if ((r = keyring_store(join->root, join->config->cert_dir, &payload->keys, e)) < 0 ||
+        if ((r = ring_files_store(join->root, join->config->cert_dir, &payload->ring, e)) < 0 ||
+            (r = keyring_store(join->root, join->config->cert_dir, &payload->keys, e)) < 0 ||
             (r = keyring_install(join->root, join->config->cert_dir, &keys, e)) < 0)
                 return r;
         if ((r = file_set_store(join->root, files, e)) < 0)

@@ -54,6 +54,27 @@ static void test_bundle_round_trips(void **state) {
         enroll_payload_done(&b);
 }
 
+/* There can be more old keys than an API server accepts at a time. */
+static void test_all_older_keys_travel(void **) {
+        CLEANUP(enroll_payload_done) struct enroll_payload b = a_payload(false), got = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        for (; b.ring.n < RING_FILES_MAX; b.ring.n++) {
+                struct keyring one = { 0 };
+                struct key_id id;
+
+                assert_int_equal(keyring_generate(&one, &id, NULL), 0);
+                b.ring.v[b.ring.n] = one.v[0];
+        }
+        assert_int_equal(enroll_payload_encode(&b, &text, &size), 0);
+        assert_int_equal(enroll_payload_decode(text, size, &got), 0);
+        assert_memory_equal(&got.ring, &b.ring, sizeof b.ring);
+        strstr(text, "\"ring\"")[20] = 'x';
+        enroll_payload_done(&got);
+        assert_int_equal(enroll_payload_decode(text, size, &got), -EBADMSG);
+}
+
 /* Beside an administrator's etcd: no CA of etcd, and as much of the client's files as is configured. */
 static void test_bundle_beside_an_external_etcd(void **state) {
         struct enroll_payload b = a_payload(true), got;
@@ -165,6 +186,7 @@ static void test_bundle_is_a_fixed_list(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_bundle_round_trips),
+                cmocka_unit_test(test_all_older_keys_travel),
                 cmocka_unit_test(test_bundle_beside_an_external_etcd),
                 cmocka_unit_test(test_bundle_of_a_worker_round_trips),
                 cmocka_unit_test(test_bundles_are_of_one_role),

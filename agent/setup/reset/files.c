@@ -182,7 +182,9 @@ static bool deletes_all_keys(const struct reset *r) {
 static bool keyring_stays(const struct reset *r) {
         if (deletes_all_keys(r))
                 return false;
-        return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
+        if (!r->config)
+                return !r->own_data;
+        return r->config->etcd_external.endpoints.n && r->config->encryption_keys.active;
 }
 
 /* The ring's copies of the CAs go with the CAs. */

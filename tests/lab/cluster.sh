@@ -284,11 +284,24 @@ machines_fresh() {
         machine_boot "$@"
 }
 
+# A test that sets `plain_secrets` gets a cluster without encryption. Call this on the fresh machine, before init.
+plain_secrets_field='keys: {encryption: {active: identity}}'
+prepare_encryption() { # MACHINE
+        [ -n "${plain_secrets:-}" ] || return 0
+        if [[ " ${init_options[*]} " == *" /root/lab/cluster.yaml "* ]]; then
+                on "$1" sed -i "/^kind: AgentConfiguration/a $plain_secrets_field" /root/lab/cluster.yaml
+                return
+        fi
+        printf '%s\n' 'apiVersion: triarch.dev/v1alpha1' 'kind: AgentConfiguration' "$plain_secrets_field" >"$lab_state/$1/root/root/plain.yaml"
+        init_options+=(--config /root/plain.yaml)
+}
+
 # cluster_make MACHINE...: init on the first, join on the others.
 cluster_make() {
         local name
 
         machines_fresh
+        prepare_encryption "$1"
         timed on "$1" triarch init "${init_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "init on $1 ended with $status"; }
         shift

@@ -9,6 +9,7 @@ plain_text=never-stored-or-logged
 small_cluster() {
         machines_fresh host1 "$worker"
         machines=(host1)
+        prepare_encryption host1
         timed on host1 triarch init "${init_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "init exited with $status"; }
         worker_join

@@ -59,7 +59,7 @@ kill_adopt_at() { # PATTERN of the last line that it prints
         expect "the address is at host1 alone" holder_is host1
 }
 
-cluster_ensure
+plain_secrets=yes cluster_ensure # as kubeadm's are
 for i in 1 2 3; do
         to_keepalived "host$i" $((160 - 20 * i))
 done

@@ -26,7 +26,10 @@ edits_in() { # PART FILE OLD NEW
         expect "and keeps the edit" on host1 grep -q -- "$4" "$2"
 }
 
-old_cluster 'apiServer: {extraArgs: [{name: v, value: "1"}]}'
+# Without encryption, so that no generation is stored before the first change.
+old_cluster 'apiServer: {extraArgs: [{name: v, value: "1"}]}'"
+---
+{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, $plain_secrets_field}"
 runtimes_start host1
 
 say "  adopt"

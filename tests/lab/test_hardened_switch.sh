@@ -22,7 +22,7 @@ rejoin_from_known_address() {
 }
 
 use_profile default
-small_cluster
+plain_secrets=yes small_cluster
 worker_syncs_often
 k create secret generic before-switch --from-literal "key=$plain_text" >/dev/null
 k run privileged --image lab.invalid/workload:1 --privileged -- serve >/dev/null

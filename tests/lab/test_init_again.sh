@@ -5,8 +5,8 @@ source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner
 
-# Keys that cannot be made again: what they signed would be worth nothing. Refused, with nothing changed.
-lost_for_good='/pki/(ca|sa)\.key$'
+# Keys that cannot be made again: what they signed or encrypted would be worth nothing. Refused, with nothing changed.
+lost_for_good='/pki/(ca|sa|ring/encryption-[^/]*)\.key$'
 # The service that reads etcd makes them: a key to which the address's keys are sealed, and the id of this member.
 box_key=/etc/triarch/vip.box.key master_id=/etc/triarch/master.id
 # A CA without its key may be an external one: a warning names it, all that it signed is left as it is.

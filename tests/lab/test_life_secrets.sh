@@ -72,7 +72,7 @@ report_rollout() {
         fail "$1"
 }
 
-cluster_ensure
+plain_secrets=yes cluster_ensure
 k create secret generic client --from-literal value=plain-text >/dev/null
 k create secret generic resting --from-literal value=plain-text >/dev/null
 # They make the rewrite last long enough for a power loss.
@@ -154,7 +154,7 @@ kill "$client"
 kubectl_on=host1
 machine_wipe host2
 machine_wipe host3
-on host1 sh -c "rm /etc/kubernetes/pki/ring/*$first*" # as on a master that joined after the rotation
+on host1 sh -c "rm /etc/kubernetes/pki/ring/*$first*" # so the key must come from the snapshot
 shown=8 run host1 recover --from /root/before-rotation --lost host2,host3
 expect "recover rewrites the Secrets" exited 0 "rewrote [0-9]+ Secrets with the key $second"
 cluster_settle 120 host1

@@ -19,3 +19,15 @@ members_json() { # GENERATION NAME_PREFIX ADDRESS_PREFIX COUNT
 		printf '{"id": "%016x", "name": "%s", "address": "%s", "witness": false}\n' "$i" "$2$i" "$3$i"
 	done | paste -sd,)"
 }
+
+# A new cluster encrypts its Secrets, so masters that are created separately would each have another key.
+plain_secrets='keys: {encryption: {active: identity}}'
+with_plain_secrets() { # FILE
+	if grep -q '^keys:' "$1"; then
+		cat "$1"
+	elif grep -q 'kind: AgentConfiguration' "$1"; then
+		sed -e "/^kind: AgentConfiguration/a $plain_secrets" -e "s/kind: AgentConfiguration,/& $plain_secrets,/" "$1"
+	else
+		cat "$1" && agent_config "$plain_secrets"
+	fi
+}

@@ -12,6 +12,7 @@
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/node/workers/api.h"
 #include "agent/machine/images/list.h"
+#include "agent/state/keys/ring.h"
 #include "agent/state/manifests/stored.h"
 #include "agent/state/render/object_list.h"
 #include "pki/kubelet.h"
@@ -25,6 +26,7 @@ static void print_object(struct kube_ref ref) {
 
 static void print_files(const struct config *c) {
         const struct pki_params p = leaves_params("", c);
+        const struct key_state keys = key_state_of(c);
         static const char *const own[] = { TRIARCH_CONFIG_FILE,      TRIARCH_MEMBERS_FILE,
                                            TRIARCH_MEMBER_ID,        TRIARCH_MASTER_ID,
                                            TRIARCH_CLUSTER_UID,      TRIARCH_VIP_KEY,
@@ -42,6 +44,11 @@ static void print_files(const struct config *c) {
                 if (row->dir != PKI_KUBE_DIR && pki_row_path(row, &p, pki_row_key(row), path) == 0)
                         printf("file %s\n", path);
         }
+        for (size_t i = 0; i < keys.n; i++)
+                if (!key_id_is_identity(keys.v[i]) && keyring_key_path(c->cert_dir, keys.v[i], path))
+                        printf("file %s\n", path);
+        if (!key_state_is_off(&keys) && key_state_path(&keys, c->cert_dir, path))
+                printf("file %s\n", path);
         for (size_t i = 0; tmpl_pod(i); i++)
                 printf("file %s\n", tmpl_path(tmpl_pod(i), NULL));
         for (size_t i = 0; tmpl_kubelet_file(i); i++)
@@ -59,8 +66,8 @@ static void print_array(const json_t *objects) {
 
 static int print_objects(const struct config *c, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *failover = NULL,
-               *services = NULL, *workers = workers_api_objects(""), *images = image_list_roles();
+        json_t *failover = NULL, *services = NULL, *workers = workers_api_objects(""),
+               *images = image_list_roles();
         const struct object_group admins = { .name = "cluster-admins" };
         struct listed_object o;
         int r;

@@ -3,7 +3,12 @@
 tree=$dir/tree
 etcd_pki=$pki/etcd
 
-init_tree() { env -i "$triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all "$@"; } # [OPTION...]
+# An encrypted cluster stores its first generation at once, but most tests change it by editing the master's config.yaml. So
+# Secrets are plain text, unless the test sets `encrypted` or the hardened profile.
+init_tree() { # [OPTION...]
+	if [ -n "${encrypted:-}" ]; then cat "$dir/config.yaml"; else with_plain_secrets "$dir/config.yaml"; fi >"$dir/init-tree.yaml"
+	env -i "$triarch" init --root "$tree" --config "$dir/init-tree.yaml" --ignore-preflight-errors all "$@"
+}
 create_master() { must init_tree; } # a test may define its own
 
 # The tree's directories are also mounted at their usual places, so commands work with and without --root.

@@ -45,6 +45,7 @@ start_cluster() { # PROGRAM...: of each master. The first one creates all files,
 			[ ! -d "$d" ] || mkdir -p "a$i$d" # the manifests mount those that exist
 		done
 		write_config "$i"
+		[ "$1" != "$triarch" ] || echo "$plain_secrets" >>"n$i.yaml" # earlier releases do not encrypt by default
 		on_host=$i init_tree "$1" "$i"
 		members_json $# n 10.77.0. $# >"a$i/etc/triarch/members.json"
 		# shellcheck disable=SC2086 # a list

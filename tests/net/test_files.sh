@@ -23,6 +23,7 @@ config() { # [FLAG=VALUE]...
 		kind: AgentConfiguration
 		vip: { address: 172.18.0.192/22 }
 		files: { directory: $dir/in }
+		$plain_secrets
 		---
 		apiVersion: kubeadm.k8s.io/v1beta4
 		kind: ClusterConfiguration

@@ -52,7 +52,10 @@ kubeadm_phases() { # PHASE...
 manifest_phases=("etcd local" "control-plane all" kubelet-start)
 
 adopt() { "$triarch" adopt --root "$root" --kubeadm-config "$root/kubeadm.yaml" "$@"; }
-init() { "$triarch" init --root "$root" --config "$root/kubeadm.yaml" --vip 192.168.1.100/24 --interface eth0; }
+init() { # without the defaults that kubeadm lacks
+	with_plain_secrets "$root/kubeadm.yaml" >"$dir/triarch.yaml"
+	"$triarch" init --root "$root" --config "$dir/triarch.yaml" --vip 192.168.1.100/24 --interface eth0
+}
 checksums() { (cd "$root" && find etc/kubernetes var/lib/kubelet -type f -exec sha256sum {} + | sort); }
 subject() { openssl x509 -noout -subject -in "$root/$pki/$1.crt"; }
 

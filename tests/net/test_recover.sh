@@ -33,8 +33,9 @@ refused() { # STATUS PATTERN OPTION...
 }
 init() {
 	mkdir -p "$1"
+	agent_config "$plain_secrets" >"$dir/plain.yaml" # the test adds keys of the operator
 	"$triarch" init --root "$1" --vip 172.18.0.192/22 --interface eth0 --node-name host1 --apiserver-advertise-address $self \
-		>/dev/null || exit 1
+		--config "$dir/plain.yaml" >/dev/null || exit 1
 }
 keys() { # NAME LETTER: the key consists of 32 such letters
 	echo "resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: $1, secret: $(printf "$2%.0s" {1..32} | base64)}]}}]}]" \

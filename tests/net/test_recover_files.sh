@@ -6,10 +6,7 @@
 isolate "$@"
 kube=$tree/etc/kubernetes config=$tree/etc/triarch/config.yaml
 
-create_master() {
-	agent_config 'profile: hardened' >>"$dir/config.yaml"
-	must init_tree
-}
+encrypted=yes
 recover() { invoke recover --root "$tree" "$@"; }
 checksums() { (cd "$1" && find . -type f -exec sha256sum {} + | sort -k2); } # DIRECTORY
 empty() { find "$@" -mindepth 1 -delete; }                                  # DIRECTORY...: they are mount points
@@ -25,7 +22,11 @@ restart() { start_pod etcd --unsafe-no-fsync && start_api_server; }
 status_says() { says "$1" "$triarch" status; }
 
 start_master
-must kubectl create secret generic early --from-literal a=b
+must kubectl create secret generic early --from-literal a=marker-of-a-secret
+must kubectl create configmap early --from-literal a=marker-of-a-map
+is "by default, etcd's files have a ConfigMap's value, but not a Secret's" \
+	"$(grep -rhaoE 'marker-of-a-(secret|map)' /var/lib/etcd | sort -u | xargs)" marker-of-a-map
+must kubectl delete configmap early
 must kubectl create configmap -n kube-system kube-root-ca.crt --from-file "$pki/ca.crt"
 key=$(sed -n 's/^ *active: //p' "$config")
 echo '# edited' >>"$kube/manifests/kube-scheduler.yaml"
@@ -39,10 +40,12 @@ spawn agent "$triarch" agent
 
 section="another cluster"
 # Only the cluster CA differs, so that this etcd can supply a good snapshot.
-echo "keys: {encryption: {active: $key}}" >>"$dir/config.yaml"
 mkdir -p "$dir/other$pki"
 (cd "$pki" && cp -a --parents etcd/ca.* ring "$dir/other$pki")
+cp "$dir/config.yaml" "$dir/default.yaml"
+agent_config "keys: {encryption: {active: $key}}" >>"$dir/config.yaml"
 tree=$dir/other must init_tree
+mv "$dir/default.yaml" "$dir/config.yaml"
 must "$triarch" snapshot save "$dir/foreign" --root "$dir/other" --force
 invoke recover --from "$dir/foreign"
 expect "a working cluster names the mismatch" 'belongs to another cluster' '!nothing to recover'
@@ -109,11 +112,18 @@ section="an etcdctl backup on a new machine"
 stop kube-apiserver etcd
 mkdir -p "$dir/new$pki/etcd"
 (cd "$dir/etc/kubernetes/pki" && cp -a --parents {,front-proxy-,etcd/}ca.* sa.* ring "$dir/new$pki")
+openssl rand -hex 32 >"$dir/older" # as after a rotation, so that init creates a key of its own
+cp "$dir/older" "$dir/new$pki/ring/encryption-k$(python3 -c 'import hashlib; print(hashlib.sha256(bytes.fromhex(input())).hexdigest()[:16])' <"$dir/older").key"
 tree=$dir/new must init_tree
 tree=$dir/other recover --from "$dir/backup.db" --go-back
 expect "new CAs are refused, with the steps" 'belongs to another cluster.*Restore from an etcdctl backup'
 tree=$dir/new recover --from "$dir/backup.db" --go-back
 expect "the manual's steps restore it" 'status 0' 'secrets 2,' '!warning'
+for d in /etc/{kubernetes,triarch} /var/lib/etcd; do must mount --bind "$dir/new$d" "$d"; done
+restart
+is "and the API server reads its Secrets" "$(kubectl get secret early -o 'jsonpath={.data.a}' | base64 -d)" marker-of-a-secret
+stop kube-apiserver etcd
+for d in /etc/{kubernetes,triarch} /var/lib/etcd; do must umount --lazy "$d"; done
 
 section="a lost key"
 mv "$tree/var/lib/triarch/snapshots" "$dir/snapshots"

@@ -35,7 +35,7 @@ known_releases() { json_of 'sum("version" in m for m in s["members"])' on 1 stat
 findings() { json_of '[f["node"] for f in s["nodeFindings"] if f["check"] == "Release"]' on 1 status; }
 
 previous_release() {
-	local i
+	local i files
 	for i in $hosts; do
 		section="the command of n$i"
 		ask "$i" config diff -f change.yaml
@@ -43,6 +43,11 @@ previous_release() {
 		expect "and nothing blocks the change" '^status 0' '!^error|too old|is unknown'
 	done
 	section=''
+	files=$(find a1/etc/{kubernetes,triarch/config.yaml} -type f -exec sha256sum {} + | sort)
+	on_host=1 init_tree "$triarch" 1
+	check "a repeated init adds no default of a new cluster" prints "$files" eval 'find a1/etc/{kubernetes,triarch/config.yaml} -type f -exec sha256sum {} + | sort'
+	ask 1 config apply -f "$dir/n1.yaml" --yes --no-wait
+	expect "nor does config apply" 'nothing to change' '^status 0'
 	check "the answer of n1 has its release" prints "$("$triarch" version | cut -d' ' -f2)" \
 		json_of '[m["release"] for m in s["masters"] if m["node"] == "n1"][0]' on 2 config diff -f change.yaml
 	# COMPAT(0.7.0): its command refuses some changes unless each answer has their marks.

@@ -17,7 +17,7 @@ create_master() {
 	printf '%s\n' 'stateDir: /run/triarch' 'health: {clock: {enabled: false}, kubelet: {enabled: false}}' >>"$dir/config.yaml"
 	getent group triarch >/dev/null || echo triarch:x:64999: >>/etc/group
 	install -D /etc/group "$tree/etc/group"
-	must init_tree
+	encrypted=yes must init_tree
 	sed -i s/10.9.0.100/10.9.0.1/ "$tree$KUBECONFIG" # the VIP comes only with the agent
 }
 

@@ -39,7 +39,7 @@ init_master() { # I
 	{
 		master_config "n$1" "10.77.0.$1" 'address: 10.77.0.100/24, interface: eth0, advertisementInterval: 500ms' \
 			'kubernetesVersion: v1.33.4' 'encryptionAlgorithm: ECDSA-P256' 'dns: { disabled: true }'
-		printf '%s\n' 'cni: none' "socket: $root/agent.sock" "stateDir: $root/state"
+		printf '%s\n' 'cni: none' "socket: $root/agent.sock" "stateDir: $root/state" "$plain_secrets"
 	} >"$dir/n$1.yaml"
 	must in_ns "$1" "$triarch" init --root "$root" --config "$dir/n$1.yaml" --ignore-preflight-errors all --skip-phases host,runtime
 }

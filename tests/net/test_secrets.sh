@@ -34,6 +34,8 @@ if is_case full; then
 fi
 status
 expect "status counts the plain text" "^identity \(plain text\) +active +$total\$"
+ask_master config apply -f "$dir/config.yaml" --yes --no-wait
+expect "a file without \`keys\` does not enable the encryption" 'nothing to change'
 ask_master secrets-encrypt rotate
 expect "there is nothing to rotate" 'cannot rotate the key'
 ask_master secrets-encrypt enable
@@ -119,6 +121,11 @@ is "the database has no plain text" "$(grep -ac plain-text /var/lib/etcd/member/
 enter 2
 expect "the last stage requests a snapshot" '^a snapshot'
 is "the close stage accepts only the key" "$(flag)" "$first"
+etcd_ctl del /triarch/declared/state >/dev/null
+for file in config init-tree; do # the latter has `active: identity`
+	ask_master config apply -f "$dir/$file.yaml" --yes --no-wait
+	expect "$file.yaml does not disable it" 'nothing to change'
+done
 
 # As after a restore with etcdutl, the current generation is older than the master's manifest.
 stop watch

@@ -42,6 +42,52 @@ sed -i '/^nodeFailover:/d; /^etcdAutoRepair:/d' "$dir/automation/etc/triarch/con
 init automation
 expect "init does not turn that on in an upgraded cluster" "nothing was changed"
 
+# ---- the encryption of Secrets
+
+encryption() { out+=$'\n'"flags: $(grep -sc encryption-provider-config "$dir/$1/$manifests/kube-apiserver.yaml"), keys: $(find "$dir/$1" -name 'encryption-*.key' | wc -l)"; } # TREE
+stays_off() { # TREE REASON [OPTION...]
+	init "$1" "${@:3}"
+	encryption "$1"
+	expect "not encrypted: $2" "does not encrypt Secrets, because .*$2" '^status 0' 'keys: 0$'
+}
+init encrypted
+encryption encrypted
+expect "a new cluster is encrypted, and init names what a backup needs" 'etcdctl backup.* /etc/kubernetes/pki/ring$' '^flags: 1, keys: 1$'
+agent_config "$plain_secrets" >"$dir/plain.yaml"
+init encrypted --config "$dir/plain.yaml"
+expect "a repeated init does not turn that off" 'nothing was changed'
+stays_off plain 'is identity' --config "$dir/plain.yaml"
+init plain
+expect "nor on" 'nothing was changed' '!encrypt'
+rm "$dir/plain/etc/triarch/config.yaml"
+init plain
+encryption plain
+expect "also if the first was interrupted after the manifests" '^status 0' '^flags: 0, keys: 0$'
+mkdir "$dir/phase"
+must "$triarch" init phase control-plane all --root "$dir/phase" --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11
+encryption phase
+expect "a single phase gives kubeadm's manifest" '^flags: 0, keys: 0$'
+stays_off skipped manifest --skip-phases control-plane/apiserver
+cluster 'etcd: {external: {endpoints: ["http://192.0.2.5:2379"]}}'
+stays_off external 'external etcd' --config "$dir/cluster.yaml" --ignore-preflight-errors all
+cluster 'apiServer: {extraArgs: [{name: etcd-servers-overrides, value: "/secrets#https://192.0.2.5:2379"}]}'
+stays_off overrides 'external etcd' --config "$dir/cluster.yaml"
+cluster 'apiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/pki/own.yaml}]}'
+stays_off argument 'your own' --config "$dir/cluster.yaml" --ignore-preflight-errors all
+mkdir "$dir/patches"
+echo '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--encryption-provider-config=/etc/kubernetes/pki/own.yaml"}]' \
+	>"$dir/patches/kube-apiserver+json.json"
+stays_off patch 'your own' --patches "$dir/patches" --ignore-preflight-errors all
+mkdir -p "$dir"/{data,restored}/var/lib/etcd/member "$dir/restored/etc/kubernetes/pki"
+stays_off data 'already has data' --ignore-preflight-errors all
+cp -a "$dir/encrypted/etc/kubernetes/pki/ring" "$dir/restored/etc/kubernetes/pki"
+key=$(sed -n 's/^ *active: //p' "$dir/encrypted/etc/triarch/config.yaml")
+init restored --ignore-preflight-errors all
+expect "data beside a key ring needs the key's ID" "names no key.*such as $key" '^status 2'
+agent_config "keys: {encryption: {active: $key}}" >"$dir/key.yaml"
+init restored --ignore-preflight-errors all --config "$dir/key.yaml"
+check "and then uses that key" grep -q "encryption-$key.yaml" "$dir/restored/$manifests/kube-apiserver.yaml"
+
 # ---- a read-only /usr
 
 mkdir -p "$dir/immutable/usr"

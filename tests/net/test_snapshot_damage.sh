@@ -1,7 +1,7 @@
 #!/bin/bash
 # The verdict on a snapshot is true. A master's files get random damage before each snapshot. One that is called good restores on an
 # empty machine, whose real etcd and API server then serve the data. An unusable one is refused before the first change.
-# The operator's own keys encrypt the data, with each local provider. The case "ring" has triarch's keys instead.
+# The operator's own keys encrypt the data, with each local provider. The case "ring" has the default, triarch's keys.
 # Level: ci, untimed
 # Case full: long, untimed
 # Case ring: long, untimed
@@ -26,11 +26,10 @@ create_master() {
 	! is_case ring || flags=
 	kubeadm_config n1 10.9.0.1 'kubernetesVersion: v1.33.4' 'controlPlaneEndpoint: 10.9.0.1:6443' 'encryptionAlgorithm: ECDSA-P256' \
 		${flags:+"$flags"} >"$dir/config.yaml"
-	! is_case ring || printf '%s\n' --- '{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, profile: hardened}' >>"$dir/config.yaml"
 	cp -a "$tree" "$dir/other"
 	for root in "$tree" "$dir/other"; do
 		is_case ring || write_keys "$root"
-		tree=$root must init_tree
+		tree=$root encrypted=yes must init_tree
 	done
 }
 

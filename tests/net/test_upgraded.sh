@@ -42,11 +42,14 @@ join() { # NAME ROLE FILE: until it has made FILE, for some of what it waits for
 	[ -f "$dir/$1$3" ] || bad "join of $1" "$out"
 	out=$(grep -E 'kubernetesVersion|api.example|audit' "$dir/$1/var/lib/triarch/join/config.yaml" 2>&1)
 }
+older=$(openssl rand -hex 32)
+echo "$older" >"$a$pki/ring/encryption-k$(python3 -c 'import hashlib; print(hashlib.sha256(bytes.fromhex(input())).hexdigest()[:16])' <<<"$older").key"
 # The API server is down: its manifest says what it is.
 join host5 master /etc/kubernetes/manifests/etcd.yaml
 expect "while the API server is down: the version of its static pod" '^kubernetesVersion: v1.34.3$'
 out=$(grep image: "$dir/host5/etc/kubernetes/manifests/etcd.yaml" 2>&1)
 expect "and its etcd" 'image: registry.k8s.io/etcd:3.6.5-0$'
+check "it gets the key ring, with the keys of older backups" diff -r {"$a","$dir/host5"}"$pki/ring"
 
 overlay_etc
 cp -a "$a/etc/kubernetes" /etc

@@ -205,6 +205,7 @@ static const char defaults[] =
         "#  directory: /root/cluster-files\n"
         "\n"
         "# The IDs of the keys that encrypt Secrets. Only `triarch secrets-encrypt` changes them.\n"
+        "# A new cluster gets a key, unless `init` is given `active: identity`, which means plain text.\n"
         "#keys:\n"
         "#  encryption:\n"
         "#    active: k0123456789abcdef\n"

@@ -230,12 +230,11 @@ static int conclude(const struct session *s, enum key_request request, const str
                              "all Secrets are encrypted with the key %s. Earlier values remain in etcd's "
                              "write-ahead log and in older snapshots, and each master's disk has the key",
                              keys.v[0].v);
-        if (request == KEY_ROTATE && keys.n == 1)
-                reporter_say(
-                        &reporter, "note",
-                        "an older etcdctl backup needs the previous key, which masters that join later do "
-                        "not get. Keep a copy of %s/" KEY_RING_DIR " with each such backup",
-                        s->own->cert_dir);
+        if (keys.n == 1 && !key_state_is_off(&keys))
+                reporter_say(&reporter, "note",
+                             "an etcdctl backup contains no key. Keep a copy of %s/" KEY_RING_DIR
+                             " with each such backup",
+                             s->own->cert_dir);
         return 0;
 }
 

@@ -10,7 +10,7 @@
 #include "agent/cli/common/bundle_keys.h"
 #include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/parse.h"
-#include "agent/cli/setup/init_input.h"
+#include "agent/cli/setup/init_defaults.h"
 #include "agent/lifecycle/node/phases.h"
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/machine/bundle/install.h"
@@ -309,6 +309,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         }
         if ((r = retired_refuse(ctx->root, e)) < 0)
                 return r;
+        init_defaults_print(&input);
         if (phase_is_dry(ctx)) /* a dry run does not even create the lock file */
                 return run_phases(ctx, p, sub, wait_us, e);
         r = phase_lock(ctx->root, &lock, e);

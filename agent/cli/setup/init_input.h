@@ -33,7 +33,10 @@ struct init_input {
         struct file_set files;
         struct manifest_set manifests;
         struct keyring ring;
-        enum init_target target; /* set by init_input_import() */
+
+        /* Set by init_input_import() */
+        enum init_target target;
+        const char *not_encrypted; /* why Secrets are not encrypted by default, or NULL; static */
 };
 
 /* The steps, in their order. Each returns 0, or a negative errno with *e. */

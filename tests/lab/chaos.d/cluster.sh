@@ -44,6 +44,7 @@ cluster_create() {
         { bundle_ensure "$kube_old_minor" && bundle_ensure "$kube_minor"; } &
         bundling=$!
         machines_install "${machines[@]}" "$worker"
+        plain_secrets=yes prepare_encryption host1 # so that a run can both enable it and rotate the key
         on host1 triarch init "${init_options[@]}"
         cluster_join host2
         cluster_join host3

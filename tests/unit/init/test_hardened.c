@@ -290,7 +290,7 @@ static void test_a_repair_creates_no_key(void **state) {
         CLEANUP(keyring_done) struct keyring ring = { 0 };
         char path[PATH_MAX];
 
-        assert_int_equal(init(*state, AGENT, NULL), 0);
+        assert_int_equal(init(*state, AGENT "keys: {encryption: {active: identity}}\n", NULL), 0);
         tree_put(*state, PKI_KUBELET_CURRENT, "");
         assert_int_equal(unlink(tmp_path(*state, KUBE_MANIFESTS_DIR "/" API ".yaml", path)), 0);
         assert_int_equal(config_load(tmp_path(*state, TRIARCH_CONFIG_FILE, path), NULL, &c, NULL), 0);

@@ -46,9 +46,13 @@ static void test_other_words_of_the_configuration_stay(void **state) {
 }
 
 /* Keys that nothing can make again: all that was signed with them would be worthless. */
+static bool is_encryption_key(const char *path) {
+        return strstr(path, "/ring/") && ends_with(path, ".key");
+}
+
 static bool is_irreplaceable(const char *path) {
         return ends_with(path, "/ca.key") || ends_with(path, "/sa.key") ||
-               ends_with(path, "/front-proxy-ca.key");
+               ends_with(path, "/front-proxy-ca.key") || is_encryption_key(path);
 }
 
 /* Only the first run knows what the machine was before. */
@@ -112,9 +116,9 @@ static void test_a_deleted_authority_is_an_error_that_changes_nothing(void **sta
                 assert_int_equal(rename(path, away), 0);
                 /* A CA may be an external one; but of the cluster's own, controller-manager has the key. */
                 expect_exit(t, INIT(t, NULL),
-                            ends_with(path, "sa.key")        ? 1
-                            : ends_with(path, "/pki/ca.key") ? 2
-                                                             : 0);
+                            ends_with(path, "sa.key") || is_encryption_key(path) ? 1
+                            : ends_with(path, "/pki/ca.key")                     ? 2
+                                                                                 : 0);
                 expect_output(t, path + strlen(t->dir) - 0);
                 assert_int_equal(rename(away, path), 0);
         }

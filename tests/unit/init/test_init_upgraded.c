@@ -4,6 +4,7 @@
 #include "agent/base/util/file.h"
 #include "agent/setup/enroll/server.h"
 #include "tests/unit/program.h"
+#include "tests/unit/tree_file.h"
 
 #define MANIFESTS "/etc/kubernetes/manifests/"
 
@@ -81,12 +82,17 @@ static void expect_sent(void *state) {
 static void test_nothing_is_put_back(void **state) {
         static const char *const phase[] = { "phase", "control-plane", "all", NULL };
         static char out[1 << 20];
-        char path[PATH_MAX];
+        char path[PATH_MAX], file[PATH_MAX];
+        const char *const plain[] = { "--config", tmp_path(*state, "/plain.yaml", file), NULL };
 
         for (size_t i = 0; i < 2; i++)
                 assert_int_equal(mkdir(tmp_path(*state, i ? "/new" : "/old", path), 0755), 0);
-        init(*state, "/old", "v1.35.1", NULL, out, sizeof out);
-        init(*state, "/new", "v1.36.2", NULL, out, sizeof out);
+        /* Without encryption, because the two trees would have different keys. */
+        tree_put(*state, "/plain.yaml",
+                 "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\nkeys: {encryption: {active: "
+                 "identity}}\n");
+        init(*state, "/old", "v1.35.1", plain, out, sizeof out);
+        init(*state, "/new", "v1.36.2", plain, out, sizeof out);
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 copy(*state, pods[i]);
         init(*state, "/old", "v1.35.1", NULL, out, sizeof out);

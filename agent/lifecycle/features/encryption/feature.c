@@ -113,7 +113,7 @@ int encryption_hold(struct session *s, const void *userdata, struct error *e) {
 /* Checks that the new manifest has exactly the state of its configuration, whatever patches do. */
 static void check_manifest(const struct transition *t, const struct plan *plan,
                            const struct key_state *keys) {
-        const char *text = plan->parts[PLAN_APISERVER].files[0].text[PLAN_NEW], *overrides;
+        const char *text = plan->parts[PLAN_APISERVER].files[0].text[PLAN_NEW];
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         struct key_state planned;
 
@@ -123,7 +123,7 @@ static void check_manifest(const struct transition *t, const struct plan *plan,
                 finding_add(t->findings, FINDING_ERROR,
                             "a patch or an argument sets --" KEY_FLAG ", but triarch encrypts the Secrets. "
                             "Remove it, or run `triarch secrets-encrypt disable` first");
-        if ((overrides = static_pod_flag(&api, "etcd-servers-overrides")) && strstr(overrides, "/secrets#"))
+        if (encryption_pod_moves_secrets(&api))
                 finding_add(
                         t->findings, FINDING_ERROR,
                         "--etcd-servers-overrides stores the Secrets in another etcd, where triarch cannot "

@@ -60,7 +60,8 @@ kill_adopt_at() { # PATTERN of the last line that it prints
 }
 
 machines_fresh
-on host1 tee /root/as-kubeadm.yaml >/dev/null <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, kubeletServingCertificates: unmanaged}'
+on host1 tee /root/as-kubeadm.yaml >/dev/null <<<"{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, kubeletServingCertificates: unmanaged,
+  $plain_secrets_field}"
 timed on host1 triarch init "${init_options[@]}" --config /root/as-kubeadm.yaml
 [ "$status" = 0 ] || die "init exited with $status: $(cat "$log")"
 cluster_join host2

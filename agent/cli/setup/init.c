@@ -1,6 +1,5 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
 #include "agent/base/config/flannel.h"
@@ -273,13 +272,7 @@ static int prepare(struct init_input *input, struct error *e) {
                 return r;
         if (!ctx->one_phase && tmpl_end_of_life_notice(input->config->kubernetes_version, time(NULL), notice))
                 warn(NULL, notice);
-        if ((r = init_input_check(input, e)) < 0)
-                return r;
-        if (input->unmanaged_kubelets)
-                progress_print("[init] triarch does not sign or verify the kubelets' serving certificates, "
-                               "because %s",
-                               input->unmanaged_kubelets);
-        return 0;
+        return init_input_check(input, e);
 }
 
 static int init_run(struct init *in, const struct phase *p, const char *sub, struct error *e) {

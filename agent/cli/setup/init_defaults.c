@@ -112,4 +112,8 @@ void init_defaults_print(const struct init_input *in) {
                         in->config->cert_dir);
         else if (in->not_encrypted)
                 progress_print("[init] triarch does not encrypt Secrets, because %s", in->not_encrypted);
+        if (in->unmanaged_kubelets)
+                progress_print("[init] triarch does not sign or verify the kubelets' serving certificates, "
+                               "because %s",
+                               in->unmanaged_kubelets);
 }

@@ -31,3 +31,24 @@ with_plain_secrets() { # FILE
 		cat "$1" && agent_config "$plain_secrets"
 	fi
 }
+
+# A rollout restarts the approver, which needs systemd. So a new tree omits kubeletServingCertificates, as an older cluster does, unless
+# the test sets that field or the hardened profile. FILE is the configuration that COMMAND reads.
+without_signed_kubelets() { # TREE FILE COMMAND...
+	local stored=$1/etc/triarch/config.yaml field='kubeletServingCertificates: unmanaged' result
+	if [ -e "$stored" ] || grep -Eq 'kubeletServingCertificates|profile[:= ]+hardened' "$2" - <<<"$*"; then
+		"${@:3}"
+		return
+	fi
+	cp "$2" "$2.given"
+	if grep -q 'kind: AgentConfiguration' "$2"; then
+		sed -i -e "/^kind: AgentConfiguration/a $field" -e "s/kind: AgentConfiguration,/& $field,/" "$2"
+	else
+		agent_config "$field" >>"$2"
+	fi
+	"${@:3}"
+	result=$?
+	mv "$2.given" "$2"
+	[ ! -e "$stored" ] || sed -i "/^$field\$/d" "$stored"
+	return $result
+}

@@ -7,7 +7,8 @@ etcd_pki=$pki/etcd
 # Secrets are plain text, unless the test sets `encrypted` or the hardened profile.
 init_tree() { # [OPTION...]
 	if [ -n "${encrypted:-}" ]; then cat "$dir/config.yaml"; else with_plain_secrets "$dir/config.yaml"; fi >"$dir/init-tree.yaml"
-	env -i "$triarch" init --root "$tree" --config "$dir/init-tree.yaml" --ignore-preflight-errors all "$@"
+	without_signed_kubelets "$tree" "$dir/init-tree.yaml" \
+		env -i "$triarch" init --root "$tree" --config "$dir/init-tree.yaml" --ignore-preflight-errors all "$@"
 }
 create_master() { must init_tree; } # a test may define its own
 

@@ -12,7 +12,9 @@ start() { spawn "$1" "${enter[@]}" "$2" "$dir/a$2/triarch" "${@:3}"; }    # NAME
 logged() { prints_line "$2" cat "$1.log"; }                               # NAME REGEX
 apply() { printf -- '---\n%s\n' "${1//$'\t'/ }" >object.yaml && must wait_for 300 "${enter[@]}" 1 kubectl apply --validate=false -f object.yaml; } # YAML
 is_healthy() { prints_line "^n$1 .* healthy " on "${2:-$1}" status; } # I [OBSERVER]
-init_tree() { must at_host env -i "$1" init --root "$dir/a$2" --config "n$2.yaml" --ignore-preflight-errors all; } # PROGRAM I
+init_tree() { # PROGRAM I
+	must without_signed_kubelets "$dir/a$2" "n$2.yaml" at_host env -i "$1" init --root "$dir/a$2" --config "n$2.yaml" --ignore-preflight-errors all
+}
 write_config() { # I
 	master_config "n$1" "10.77.0.$1" 'address: 10.77.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4'
 	printf '%s\n' 'stateDir: /run/triarch' "health: {clock: {enabled: false}, kubelet: {enabled: false}${checks:+, $checks}}"

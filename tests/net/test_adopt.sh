@@ -30,7 +30,7 @@ make_tree() { # I: $dir/rI
 	[ $i = 1 ] || for file in ca.crt ca.key sa.key sa.pub front-proxy-ca.crt front-proxy-ca.key etcd/ca.crt etcd/ca.key; do
 		cp -p "$dir/r1/etc/kubernetes/pki/$file" "$root/etc/kubernetes/pki/$file"
 	done
-	agent_config "$plain_secrets" >"$dir/plain.yaml"
+	agent_config "$plain_secrets" 'kubeletServingCertificates: unmanaged' >"$dir/plain.yaml"
 	"$triarch" init --root "$root" --config "$dir/plain.yaml" --vip $vip/24 --interface eth0 --node-name n$i --apiserver-advertise-address 10.77.0.$i \
 		--ignore-preflight-errors all >"$dir/init$i" 2>&1 || { cat "$dir/init$i"; return 1; }
 	python3 - "$root/etc/triarch/config.yaml" "$dir/kubeadm$i.yaml" <<'P'

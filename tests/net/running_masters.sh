@@ -12,7 +12,9 @@ start() { spawn "$1" "${enter[@]}" "$2" "$dir/a$2/triarch" "${@:3}"; }    # NAME
 logged() { prints_line "$2" cat "$1.log"; }                               # NAME REGEX
 apply() { printf -- '---\n%s\n' "${1//$'\t'/ }" >object.yaml && must wait_for 300 "${enter[@]}" 1 kubectl apply --validate=false -f object.yaml; } # YAML
 is_healthy() { prints_line "^n$1 .* healthy " on "${2:-$1}" status; } # I [OBSERVER]
-init_tree() { must at_host env -i "$1" init --root "$dir/a$2" --config "n$2.yaml" --ignore-preflight-errors all; } # PROGRAM I
+init_tree() { # PROGRAM I
+	must without_signed_kubelets "$dir/a$2" "n$2.yaml" at_host env -i "$1" init --root "$dir/a$2" --config "n$2.yaml" --ignore-preflight-errors all
+}
 write_config() { # I
 	master_config "n$1" "10.77.0.$1" 'address: 10.77.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4'
 	printf '%s\n' 'stateDir: /run/triarch' "health: {clock: {enabled: false}, kubelet: {enabled: false}${checks:+, $checks}}"
@@ -45,6 +47,7 @@ start_cluster() { # PROGRAM...: of each master. The first one creates all files,
 			[ ! -d "$d" ] || mkdir -p "a$i$d" # the manifests mount those that exist
 		done
 		write_config "$i"
+		[ "$1" != "$triarch" ] || echo "$plain_secrets" >>"n$i.yaml" # earlier releases do not encrypt by default
 		on_host=$i init_tree "$1" "$i"
 		members_json $# n 10.77.0. $# >"a$i/etc/triarch/members.json"
 		# shellcheck disable=SC2086 # a list

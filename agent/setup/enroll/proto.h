@@ -2,16 +2,17 @@
  * 7644. Pure.
  *
  * A message is a 32-bit big-endian length, followed by that many bytes of one JSON object. Binary values are
- * lower-case hexadecimal. Every field is required. The decoder rejects wrong types, invalid names and
- * addresses, values that exceed their limit, duplicate keys, control characters (except the line breaks in
- * csr), and trailing data. It ignores unknown fields.
+ * lower-case hexadecimal. Fields are required unless noted. The decoder rejects wrong types, invalid names
+ * and addresses, values that exceed their limit, duplicate keys, control characters (except the line breaks
+ * in csr), and trailing data. It ignores unknown fields.
  *
  *   { "version": 2, "type": TYPE, "body": { ... } }
  *
  *   server  hello    cluster: its ID; clock_ns: the server's clock, ns since 1970 UTC
  *   joiner  request  token: its ID; role: master or worker; name: RFC 1123 subdomain; address: IPv4 or IPv6
  *                    in canonical form; csr: a worker's certificate request as PEM, "" for a master;
- *                    clock_ns; joiner_key; proof (pki/proof.h)
+ *                    clock_ns; joiner_key; proof (pki/proof.h); node_ips, optional: the kubelet's other
+ *                    addresses, in canonical form. The proof covers them only through the TLS session
  *   server  grant    bundle: encrypted
  *   server  refusal  instead of hello or grant: code, message, retry_s
  *
@@ -26,6 +27,7 @@
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/state/render/named_files.h),
  *     "keys": only if Secrets are encrypted or a key was rotated (agent/state/keys/ring.h),
+ *     "ring": all encryption keys that the server keeps, if any (agent/state/keys/ring_files.h),
  *     "generation": the number of the cluster's current generation, if the server knows it,
  *     "replaces": only for a token from `master replace` (agent/state/members/master_ref.h) }
  *
@@ -44,7 +46,7 @@
 #include "agent/base/common/release.h"
 #include "agent/machine/host/identity.h"
 #include "agent/setup/enroll/role.h"
-#include "agent/state/keys/ring.h"
+#include "agent/state/keys/ring_files.h"
 #include "agent/state/members/master_ref.h"
 #include "agent/state/render/file_set.h"
 #include "pki/pki.h"
@@ -60,6 +62,13 @@ enum {
         ENROLL_SEALED_MAX = 120 * 1024,
         ENROLL_CSR_MAX = 1536,       /* including the NUL */
         ENROLL_TEXT_MAX = 64 * 1024, /* per payload entry */
+};
+
+/* The addresses in the kubelet's --node-ip, except the one that the joiner connects from. */
+enum { ENROLL_NODE_IPS = 2 };
+struct enroll_node_ips {
+        char v[ENROLL_NODE_IPS][46];
+        size_t n;
 };
 
 enum enroll_type { ENROLL_HELLO, ENROLL_REQUEST, ENROLL_GRANT, ENROLL_REFUSAL };
@@ -93,6 +102,7 @@ struct enroll_hello {
 };
 struct enroll_request {
         char token_id[PKI_TOKEN_ID + 1], node_name[254], node_address[46];
+        struct enroll_node_ips node_ips;
         enum enroll_role role;
         char csr[ENROLL_CSR_MAX]; /* a worker's kubelet CSR in PEM; "" for a master */
         int64_t clock_ns;
@@ -168,6 +178,7 @@ struct enroll_payload {
         struct etcd_members members;      /* master: the members before this join */
         struct master_ref replaces;       /* master: the master that it replaces */
         struct keyring keys;              /* master: the keys that the configuration names */
+        struct ring_files ring;           /* master: all encryption keys, for older backups */
         struct file_set files;            /* master: the shared files; owned */
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
         char release[RELEASE_SIZE];       /* of the server; "" if it does not say */

@@ -73,7 +73,7 @@ static int check_ring(const struct search *s) {
         for (size_t i = 0; i < keys.n && r == 0; i++)
                 if (!key_id_is_identity(keys.v[i]) && keyring_key_path(dir, keys.v[i], path))
                         r = check(s, MISSING_SHARED, path);
-        return r == 0 && key_state_path(&keys, dir, path) ? check(s, MISSING_NAMED, path) : r;
+        return r == 0 && key_state_path(&keys, dir, path) ? check(s, MISSING_SHARED, path) : r;
 }
 
 static int check_named(const struct search *s) {

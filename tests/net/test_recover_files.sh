@@ -71,6 +71,11 @@ recover --from "$dir/snapshot"
 check "also with --from" prints "$data" checksums "$tree/var/lib/etcd"
 
 section="a part"
+for lost in "$kube"/pki/ring/*.yaml "$kube/pki/ring"; do
+	rm -r "$lost"
+	recover
+	check "${lost##*[./]} of the key ring" diff -r "$dir/etc/kubernetes/pki/ring" "$kube/pki/ring"
+done
 rm "$kube"/{super-admin.conf,manifests/{mine,kube-apiserver}.yaml} "$kube"/pki/ring/*.key
 recover
 is "files that may be deleted on purpose stay away" "$(diff -r "$dir/etc" "$tree/etc" | sed 's/.* //' | sort | xargs)" 'mine.yaml super-admin.conf'

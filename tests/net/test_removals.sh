@@ -46,7 +46,7 @@ eventually "the add-ons are noted" has_seen flannel
 
 section=each
 "$BUILD/tests/inventory" $config >"$dir/list"
-only='object (?!.*cluster-admins).*|key .*|file /etc/(kubernetes/(pki/(?!sa\.|[a-z/-]*ca\.).*\..*|(admin|scheduler|controller-manager)\.conf)|triarch/pki/.*)'
+only='object (?!.*cluster-admins).*|key .*|file /etc/(kubernetes/(pki/(?!ring|sa\.|[a-z/-]*ca\.).*\..*|(admin|scheduler|controller-manager)\.conf)|triarch/pki/.*)'
 if is_case full; then
 	start_controllers namespace
 	options=(--only "$only")
@@ -95,6 +95,16 @@ restores "the empty file that it creates for a lost kubeconfig" 'scheduler.conf 
 start_units
 rm -r /var/lib/kubelet/pki
 restores "its directory of certificates" 'KubeletFiles.*kubelet-client-current.pem' /var/lib/kubelet/pki/kubelet-client-current.pem
+
+section="key ring"
+mkdir -p /var/lib/triarch/snapshots
+must triarch snapshot save /var/lib/triarch/snapshots/n1-00000000-20260101T000000Z.tar.zst
+for file in "$pki"/ring/*.{yaml,key} "$pki/ring"; do
+	mv "$file" "$dir/away"
+	named "${file##*[./]} is named" "FileRequired.*$file is missing"
+	expect "with a remedy" 'Run on n1: triarch recover$'
+	mv "$dir/away" "$file" # test_recover_files.sh runs the remedy
+done
 
 section=manifest
 mv /etc/kubernetes/manifests/etcd.yaml "$dir"

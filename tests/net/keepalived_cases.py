@@ -13,6 +13,7 @@ from pathlib import Path
 
 TRIARCH, DIRECTORY = sys.argv[1:]
 ETH_P_IP, VRRP = 0x800, 112
+LIKE_KUBEADM = "{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, keys: {encryption: {active: identity}}}\n"
 KUBEADM = """\
 {apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.34.1,
  controlPlaneEndpoint: "192.0.2.100:6443", networking: {podSubnet: 10.244.0.0/16}}
@@ -109,7 +110,8 @@ def prepare():
     for root in "", "root":
         os.makedirs(root + DIRECTORY, exist_ok=True)
         Path(root + DIRECTORY, "five").write_text("5\n")
-    subprocess.run([TRIARCH, "init", "--root", "root", "--config", "kubeadm.yaml", "--vip", "192.0.2.100/24",
+    Path("init.yaml").write_text(KUBEADM + "\n---\n" + LIKE_KUBEADM)
+    subprocess.run([TRIARCH, "init", "--root", "root", "--config", "init.yaml", "--vip", "192.0.2.100/24",
                     "--interface", "eth0"], stdout=subprocess.DEVNULL, check=True)
 
 

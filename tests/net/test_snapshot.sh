@@ -10,7 +10,7 @@ snapshot() { run "$triarch" snapshot "$@"; }
 exits() { check "$1" exited "$2"; } # WHAT STATUS
 
 mkdir_tmpfs "$root"
-agent_config "$plain_secrets" >"$dir/plain.yaml" # no API server encrypts what the test writes
+agent_config "$plain_secrets" >"$dir/plain.yaml" # the test creates and deletes the key ring
 out=$("$triarch" init --root "$root" --config "$dir/plain.yaml" --vip 172.18.0.192/22 --interface eth0 --node-name host1 \
 	--apiserver-advertise-address 172.18.0.154 2>&1) || { echo "$out"; exit 1; }
 snapshot save "$dir/a" --root "$root"

@@ -46,7 +46,7 @@ HARMLESS = {
     r"worker /etc/(triarch|kubernetes/manifests)": "it is empty on a worker",
 }
 # These are only waited for, so they overlap with the rest.
-PUT_BACK = (r"object (?!Secret|ConfigMap \S+ triarch-images)\S+ \S+ triarch[-:].*|key /triarch/(vip/.*|workers/state|declared/images)"
+PUT_BACK = (r"object (?!Secret|ConfigMap \S+ triarch-(?:images|node-addresses))\S+ \S+ triarch[-:].*|key /triarch/(vip/.*|workers/state|declared/images)"
             r"|file /run/triarch-watch/.*|file /etc/triarch/(members\.json|services\.json|vip\.box\.key|cluster\.uid|master\.id)")
 # These stop a master's etcd or agent, or concern all masters, so nothing else is removed meanwhile.
 ALONE = [
@@ -247,6 +247,8 @@ class Object(Thing):
                                     re.sub("y$", "ie", kind.lower().removesuffix("s")) + "s"])
         self.path = f"{self.collection}/{name}"
         self.mention = re.escape(f"{kind} {name}" if namespace == "-" else f"{kind} {namespace}/{name}") + r"(?![\w:-])"
+        if name == "triarch-node-addresses":  # only the operator can vouch for a worker's address
+            self.mention = "is not approved"
         self.saved = None
 
     def exists(self):
@@ -278,7 +280,7 @@ def complaints(text):
         if line.startswith("warning  ") and (remedy := re.fullmatch(r" +Run on [^:]*: (.*)", following)):
             yield line, remedy[1]
     for line in lines:
-        if re.search(r"missing|has lost|not running|does not report|cannot reach the agent|is stopped|is disabled|Forbidden", line):
+        if re.search(r"missing|has lost|not running|does not report|cannot reach the agent|is stopped|is disabled|is not approved|Forbidden", line):
             quoted = re.search(r"`((?:triarch (?!status|logs)|systemctl (?!status)|mkdir )[^`]*)`", line)
             yield line, quoted and quoted[1]
 

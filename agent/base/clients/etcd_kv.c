@@ -145,12 +145,21 @@ int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision,
         return etcd_put_over(c, key, &(struct etcd_value){ .revision = revision }, data, size, e);
 }
 
-int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
-                  const void *data, size_t size, struct error *e) {
+static json_t *has_revision(const struct range *x, uint64_t revision) {
+        char text[24];
+
+        snprintf(text, sizeof text, "%" PRIu64, revision);
+        return json_pack("{s:s, s:s, s:s, s:s}", "target", "MOD", "result", "EQUAL", "key", x->key64,
+                         "mod_revision", text);
+}
+
+/* Takes `condition`, which may be NULL. */
+static int put(const struct etcd_client *c, const char *key, const struct etcd_value *before,
+               json_t *condition, const void *data, size_t size, struct error *e) {
         CLEANUP(freep) char *data64 = NULL, *reply = NULL;
         CLEANUP(range_done) struct range x = { 0 };
-        CLEANUP(jread_decref) json_t *request = NULL;
-        char text[24], lease[24];
+        CLEANUP(jread_decref) json_t *request = NULL, *also = condition;
+        char lease[24];
         size_t reply_size;
         bool done;
         int r = range_of(c, key, &x, e);
@@ -158,18 +167,34 @@ int etcd_put_over(const struct etcd_client *c, const char *key, const struct etc
         if (r < 0)
                 return r;
         data64 = base64(data, size);
-        snprintf(text, sizeof text, "%" PRIu64, before->revision);
         snprintf(lease, sizeof lease, "%" PRIu64, before->lease);
-        request =
-                json_pack("{s:[{s:s, s:s, s:s, s:s}], s:[{s:{s:s, s:s, s:s*}}]}", "compare", "target", "MOD",
-                          "result", "EQUAL", "key", x.key64, "mod_revision", text, "success", "request_put",
-                          "key", x.key64, "value", data64, "lease", before->lease ? lease : NULL);
+        request = json_pack("{s:[o, O*], s:[{s:{s:s, s:s, s:s*}}]}", "compare",
+                            has_revision(&x, before->revision), also, "success", "request_put", "key",
+                            x.key64, "value", data64, "lease", before->lease ? lease : NULL);
         r = etcd_call(c, txn_call, request, &reply, &reply_size, e);
         if (data64)
                 OPENSSL_cleanse(data64, strlen(data64));
         if (r < 0 || (r = etcd_kv_parse_txn(reply, reply_size, &done, e)) < 0)
                 return r;
         return done;
+}
+
+int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
+                  const void *data, size_t size, struct error *e) {
+        return put(c, key, before, NULL, data, size, e);
+}
+
+int etcd_put_reply(const struct etcd_client *c, const char *key, const char *request_key,
+                   const struct etcd_value *request, const char *text, struct error *e) {
+        CLEANUP(range_done) struct range x = { 0 };
+        json_t *unchanged;
+        int r = range_of(c, request_key, &x, e);
+
+        if (r < 0)
+                return r;
+        if (!(unchanged = has_revision(&x, request->revision)))
+                return error_memory(e);
+        return put(c, key, &(struct etcd_value){ .lease = request->lease }, unchanged, text, strlen(text), e);
 }
 
 static int call_json(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,

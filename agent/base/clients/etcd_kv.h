@@ -29,6 +29,10 @@ int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision,
 /* Works like etcd_put_if() with before->revision, and attaches the key to before->lease. */
 int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
                   const void *data, size_t size, struct error *e);
+/* Creates `key` with the lease of `request`, unless the value of request_key has changed or is deleted.
+ * Returns what etcd_put_if() does. */
+int etcd_put_reply(const struct etcd_client *c, const char *key, const char *request_key,
+                   const struct etcd_value *request, const char *text, struct error *e);
 /* Grants a lease that is never renewed. A leader election restarts its TTL. */
 int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e);
 /* Returns 1 if any key begins with `prefix`, or 0 if none does. */

@@ -142,19 +142,19 @@ int generation_signers_fetch(const struct etcd_client *c, const struct config *o
 
 /* ---- answering ---- */
 
-/* If several masters answer, the first one wins. */
+/* If several masters answer, the first one wins. A late answer would outlast its request. */
 static int answer_one(void *userdata, const struct etcd_value *v) {
         const struct transfer *t = userdata;
         CLEANUP(freep) char *answer = NULL;
         uint8_t public[PKI_X25519_SIZE];
-        char name[NAME];
+        char name[NAME], request[NAME];
         int r;
 
         if (!v->data || keys_request_open(t->shared, v->data, public) < 0 ||
             keys_answer_make(public, &t->ring, &answer) < 0)
                 return 0;
-        r = etcd_put_over(t->client, name_of(KEY_ANSWERS, public, name),
-                          &(struct etcd_value){ .lease = v->lease }, answer, strlen(answer), t->e);
+        r = etcd_put_reply(t->client, name_of(KEY_ANSWERS, public, name),
+                           name_of(KEY_REQUESTS, public, request), v, answer, t->e);
         return r < 0 ? r : 0;
 }
 

@@ -130,7 +130,8 @@ class Api:
                     continue
                 for item in self.call("GET", f"{base}/{resource['name']}")[1]["items"]:
                     meta = item["metadata"]
-                    if any(field["manager"] == "triarch" for field in meta.get("managedFields", [])):
+                    # A kubelet's certificate request is not triarch's, although triarch approves it.
+                    if any(field["manager"] == "triarch" and field.get("subresource") != "approval" for field in meta.get("managedFields", [])):
                         yield f"object {resource['kind']} {meta.get('namespace', '-')} {meta['name']}"
 
 

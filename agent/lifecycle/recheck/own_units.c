@@ -1,9 +1,11 @@
 /* The checks that triarch's own units are installed, and that those which should always run do. */
 #include "agent/base/clients/shutdown.h"
 #include "agent/base/clients/unit_table.h"
+#include "agent/base/config/profile.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/recheck/checks.h"
 #include "agent/machine/host/software.h"
+#include "agent/setup/approver/service.h"
 
 /* ---- the unit files ---- */
 
@@ -47,6 +49,7 @@ enum {
         NO_WITNESS = 8,
         NO_CONTAINER = 16,
         ENABLED_ON_DEMAND = 32, /* before its first start, so a unit that runs must be enabled */
+        SIGNED_KUBELETS = 64,
 };
 
 /* Nothing restarts these after `systemctl stop`. The agent and the watcher are missed in other ways. */
@@ -58,6 +61,8 @@ static const struct duty {
         { UNIT_ENROLL_SOCKET, "no node can join through this master", ENABLED_BY_INIT | NO_WITNESS },
         { UNIT_BUNDLE_SOCKET, "no node gets the bundle or the images from this master", ENABLED_ON_DEMAND },
         { UNIT_LOGS_SOCKET, "the other masters cannot read this master's logs", NO_WITNESS },
+        { UNIT_APPROVER, "this master approves no kubelet's serving certificate",
+          SIGNED_KUBELETS | NO_WITNESS },
         { "triarch-dns.service", "this master takes no part in a node failover", 0 },
         { "triarch-retire.path", "this master does not shut down if it is removed", BY_MAJORITY },
         { "triarch-time.path", "chrony does not learn of new masters", IF_ENABLED },
@@ -72,6 +77,8 @@ static bool applies(const struct duty *d, const struct config *c) {
         if (d->when & BY_MAJORITY && !config_by_majority(c))
                 return false;
         if (d->when & NO_WITNESS && c->witness)
+                return false;
+        if (d->when & SIGNED_KUBELETS && !profile_signs_kubelets(c))
                 return false;
         if (d->when & NO_CONTAINER && root_has("", "/run/systemd/container"))
                 return false;

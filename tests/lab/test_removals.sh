@@ -26,6 +26,7 @@ worker_join
 echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: site}}' >"$lab_state/host1/root/root/site.yaml"
 on host1 sh -c 'triarch config show | sed "/^# generation/d; s|^etcdAutoRepair: .*|etcdAutoRepair: false\nmanifests: [/root/site.yaml]|" >/root/new.yaml'
 archive_give host1 lab.invalid/late/workload:1 /root/late.tar
+cp "$lab_state"/host{1,2}/root/root/late.tar
 apply='triarch config apply -f /root/new.yaml --yes --settle 1s' add='triarch images add /root/late.tar'
 timed on host1 sh -c "$apply && $add"
 expect "a rollout with manifests, and an added image ($seconds s)" exited 0

@@ -74,6 +74,11 @@ static bool has_none(const char *root) {
         return snapshot_store_list(&(struct snapshot_store){ .dir = dir }, &l, &unused) != -EACCES && !l.n;
 }
 
+/* The record of the last snapshot goes with that directory, which every master has. */
+static bool has_lost_records(const char *root) {
+        return !root_has(root, TRIARCH_STATE_DIR) && errno == ENOENT;
+}
+
 void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
         CLEANUP(jread_decref) json_t *verdicts = snapshot_verdicts_load(ctx->root);
         const struct snapshot_recorded verdict = snapshot_verdicts_last(verdicts);
@@ -93,7 +98,7 @@ void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
         else if (is_overdue(ctx->root))
                 node_findings_add(out, "no snapshot was taken for two days, so recent data cannot be "
                                        "restored. See `journalctl -u triarch-snapshot`");
-        else if (verdict.known && has_none(ctx->root))
+        else if ((verdict.known || has_lost_records(ctx->root)) && has_none(ctx->root))
                 node_findings_add(out, "the snapshots in " TRIARCH_SNAPSHOT_DIR
                                        " are missing, so this master cannot restore its data or files");
         else

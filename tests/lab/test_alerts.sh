@@ -49,6 +49,7 @@ create_cluster() {
 
 disk_fills() {
         begins TriarchEtcdDiskFilling/host3 "etcd's disk on host3 has 400 MiB left"
+        disk_due=$((SECONDS + 60 + 300 + 45 + 3 * 15)) # the master's check, the rule's `for`, group_wait, and Prometheus's intervals
         fallocate -l $(($(df --output=avail "$etcd_disk" | tail -n 1) - 400 * 1024))K "$etcd_disk/ballast"
 }
 
@@ -129,7 +130,7 @@ rollout
 poll 60 on host2 sh -c 'triarch status | grep EtcdDiskSpace' || true
 disk_is_reported
 reboot_and_blind_spot
-expect "the filling disk is sent" wait_until 120 is_sent firing TriarchEtcdDiskFilling/host3
+expect "the filling disk is sent" wait_until $((disk_due - SECONDS)) is_sent firing TriarchEtcdDiskFilling/host3
 power_loss
 total_loss
 cold_start

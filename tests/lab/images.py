@@ -11,6 +11,7 @@ the lab's runc wrapper mounts into each container. All machines thus share one c
 import hashlib
 import io
 import json
+import os
 import subprocess
 import sys
 import tarfile
@@ -95,11 +96,19 @@ def write_archive(target, images, oci, complete=False):
     Path(target).write_bytes(tar(oci_layout(members, manifest) if oci else {**members, "manifest.json": json.dumps(manifest).encode()}))
 
 
+def etcd_program(minor, tag):
+    """Returns the file name of etcd for this tag. An upgrade's intermediate version must not run the final one's program."""
+    exact = "etcd-" + tag.split("-")[0]
+    return exact if Path(os.environ.get("TRIARCH_LAB_RUN", "/run/triarch-lab"), "kube", minor, exact).exists() else "etcd"
+
+
 def main(oci, target, minor, *names):
     images = {}
     for image in names:
         name, tag = image.rsplit("/", 1)[1].split(":")
         entrypoint, files, links = content(name, ".".join(tag[1:].split(".")[:2]) if name.startswith("kube-") else minor)
+        if name == "etcd":
+            links[f"{BIN}/etcd"] = f"/opt/kube/{minor}/{etcd_program(minor, tag)}"
         images[image] = entrypoint, [tar(files, {**USERLAND, **links})]
     write_archive(target, images, oci)
 

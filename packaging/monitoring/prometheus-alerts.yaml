@@ -3,6 +3,7 @@
 #
 # - An alert about one machine has its name in the label "node". alertmanager.yaml groups and inhibits by that label.
 # - A missing series is not good news. The parts of a rule with triarch:alert:* keep the alert until there is evidence.
+# - An alert must fire before those that it inhibits. Alertmanager's group_wait delays only the first alert about a machine.
 # - Keep all rules in one group, and in this order: each uses the results of those before it.
 groups:
 - name: triarch
@@ -240,7 +241,7 @@ groups:
         and on (job, node) max_over_time(triarch_node_failure_info{evidence=~"probe.*"}[2m])
       )
       or (max by (job, node) (triarch:alert:firing{alertname="TriarchNodeUnreachable"}) unless on (job) triarch_nodes_watched == 1)
-    for: 30s
+    for: 1m # after TriarchMasterUnreachable, which needs a scrape of each other master
     labels: {severity: warning}
     annotations:
       summary: "The node {{ $labels.node }} does not answer."
@@ -312,7 +313,7 @@ groups:
       unless on (job, instance) triarch_clock_in_doubt == 1
       unless on (job, node) (triarch:node:in_maintenance unless on (job, node) triarch:alert:firing{alertname="TriarchComponentUnhealthy"})
       or max without (alertname) (triarch:alert:unknown{alertname="TriarchComponentUnhealthy"})
-    for: 3m
+    for: 6m # after TriarchMasterUnhealthy
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.component }} does not work on {{ $labels.instance }}."

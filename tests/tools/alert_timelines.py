@@ -56,6 +56,7 @@ ALL_AGENTS = "AgentDown/host1 AgentDown/host2 AgentDown/host3"
 STARTING = {"etcd_has_leader{}": 0, "vip_unusable{}": 1, 'component_has_leader{component="kube-scheduler"}': 0}
 REBOOT = cluster(off=("host3",), extra=lock("host3") | failed("host3"))
 UNHEALTHY = {'triarch_class{job="triarch",instance="10.0.0.3:7645",class="healthy"}': 0}
+NO_SCHEDULER = {'triarch_component_state{job="triarch",instance="10.0.0.3:7645",component="kube-scheduler",state="notRunning"}': 1}
 WRONG_DATA = 'triarch_cluster_identity{job="triarch",instance="10.0.0.3:7645",result="%s"}'
 
 # Each phase is (minutes, series, the alerts at its end). No other alert may fire in it, except those of the phase before.
@@ -91,6 +92,12 @@ TIMELINES = {
         (0.5, cluster(off=("host3",), extra=failed("host3", "condition", "out-of-service")), dead("host3")),
         (2, cluster(off=("host3",), extra=failed("host3", "probe-and-lease", "out-of-service")), dead("host3")),
         (0.5, cluster(), "MasterUnreachable/host3"), HEALTHY],
+    "one master reports a power loss a scrape before the other": [
+        HEALTHY, (0.25, cluster(extra=failed("host3")), ""), (0.75, cluster(off=("host3",), extra=failed("host3")), "MasterUnreachable/host3"),
+        (3, cluster(off=("host3",), extra=failed("host3")), dead("host3"))],
+    "an unhealthy master's scheduler stops too": [
+        (5.25, cluster() | UNHEALTHY | NO_SCHEDULER, "MasterUnhealthy/host3"),
+        (2, cluster() | UNHEALTHY | NO_SCHEDULER, "MasterUnhealthy/host3 ComponentUnhealthy/host3")],
     "a reboot under the lock": [HEALTHY, (4, REBOOT, ""), (6, cluster(extra=lock("host3")) | UNHEALTHY, ""), HEALTHY],
     "a maintenance lasts too long, with a failed scrape in between": [
         HEALTHY, (15, cluster(extra=lock("host3")), ""), (0.25, cluster(unscraped=MASTERS), ""), (14, REBOOT, ""),

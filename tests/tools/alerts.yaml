@@ -346,10 +346,10 @@ tests:
   - {series: 'triarch_component_state{job="triarch",instance="host3",component="kube-scheduler",state="unhealthy"}', values: 1 1 stale}
   - {series: 'triarch_component_state{job="triarch",instance="host3",component="kube-scheduler",state="notRunning"}', values: _x2 1x8}
   alert_rule_test:
-  - {alertname: TriarchComponentUnhealthy, eval_time: 2m}
+  - {alertname: TriarchComponentUnhealthy, eval_time: 5m}
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchComponentUnhealthy",alertstate="firing"})
-    eval_time: 4m
+    eval_time: 7m
     exp_samples: [{labels: '{job="triarch",instance="host3",node="host3",component="kube-scheduler"}', value: 1}]
 - interval: 1m
   input_series:

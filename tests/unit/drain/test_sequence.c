@@ -198,7 +198,7 @@ static void test_a_record_of_a_newer_format_is_left_alone(void **state) {
         assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);
         assert_string_equal(record, newer);
 
-        strcpy(record, "{\"out\": [\"n1\", \"n2\"]}"); /* an invalid one is replaced */
+        snprintf(record, sizeof record, "{\"out\": [\"n1\", \"n2\"]}"); /* an invalid one is replaced */
         assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
         assert_contains(record, "\"out\":true");
 }

@@ -113,7 +113,7 @@ static void test_bundle_of_a_worker_round_trips(void **state) {
         char *text;
 
         (void)state;
-        strcpy(b.release, "0.8.0");
+        snprintf(b.release, sizeof b.release, "0.8.0");
         assert_int_equal(enroll_payload_encode(&b, &text, &size), 0);
         assert_int_equal(enroll_payload_decode(text, size, &got), 0);
         assert_string_equal(got.release, "0.8.0");

@@ -63,7 +63,7 @@ static void cause(struct cluster *c, enum trouble trouble) {
                 (trouble == SCHEDULER ? &c->own : &c->peer)->components.v[COMPONENT_SCHEDULER].state =
                         COMPONENT_NOT_RUNNING;
         if (trouble == EXPIRED) {
-                strcpy(c->own.certificate, "apiserver");
+                snprintf(c->own.certificate, sizeof c->own.certificate, "apiserver");
                 c->own.certificate_ends_s = c->expiry.v[0].ends = 1;
         }
         c->summary.lock_halted = trouble == HALTED;

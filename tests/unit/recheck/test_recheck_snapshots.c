@@ -15,6 +15,7 @@ static time_t hours_ago(time_t hours) {
 static void become_master(void *root, time_t when) {
         char path[PATH_MAX];
 
+        tree_put(root, TRIARCH_STATE_DIR "/images.lock", "");
         tree_put(root, TRIARCH_MEMBERS_FILE, "{}");
         assert_int_equal(utime(tmp_path(root, TRIARCH_MEMBERS_FILE, path), &(struct utimbuf){ when, when }),
                          0);
@@ -55,6 +56,16 @@ static void test_only_a_recent_snapshot_counts(void **state) {
         expect_finding(*state, "two days", RESTART);
         add_snapshot(*state, hours_ago(47));
         expect_finding(*state, NULL, NULL);
+}
+
+static void test_lost_state_directory(void **state) {
+        char path[PATH_MAX];
+
+        become_master(*state, hours_ago(1));
+        expect_finding(*state, NULL, NULL);
+        assert_int_equal(unlink(tmp_path(*state, TRIARCH_STATE_DIR "/images.lock", path)), 0);
+        assert_int_equal(rmdir(tmp_path(*state, TRIARCH_STATE_DIR, path)), 0);
+        expect_finding(*state, "the snapshots in " TRIARCH_SNAPSHOT_DIR " are missing", RESTART);
 }
 
 static void test_masked_units(void **state) {
@@ -107,6 +118,7 @@ static void test_share(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_only_a_recent_snapshot_counts),
+                tmp_test(test_lost_state_directory),
                 tmp_test(test_masked_units),
                 tmp_test(test_failed_snapshot),
                 tmp_test(test_share),

@@ -58,6 +58,7 @@ rollout() {
         edit host1 "argument('apiServer', 'event-ttl', '2h')"
         run host1 config apply -f /root/F "${quickly[@]}"
         expect "the rollout succeeds although a disk is filling" exited 0
+        cluster_settle 30 # with so short a settle time, the others may not have heard yet that the last master is healthy
 }
 
 disk_is_reported() {

@@ -92,7 +92,7 @@ has_logs() { # NODE
 
 kubeadm_accepts() { # MASTER
         timed on "$1" "/opt/kube/$kube_minor/kubeadm" upgrade plan "$kube_version" "$kubeadm_overlooks"
-        exited 0 "Cluster version: v?${kube_version#v}"
+        exited 0 "Cluster version: v?${kube_version#v}" || { cat "$log"; return 1; }
 }
 
 # The namespace kube-public has no Pod Security label.

@@ -16,10 +16,10 @@ init_again() {
         timed on host1 triarch init "${init_options[@]}"
 }
 
-# The paths in which two lists differ, except for etcd's data and the agent's events.
+# The paths in which two lists differ, except for etcd's data, and the events and spare copies that the running agent writes.
 # The names of the kubelet's certificates have a time in them.
 changed_paths() {
-        { diff "$1" "$2" || true; } | awk '/^[<>]/ && $2 !~ "^/var/lib/(etcd|triarch-agent/events.json)" { print $2 }' |
+        { diff "$1" "$2" || true; } | awk '/^[<>]/ && $2 !~ "^/var/lib/(etcd|triarch-agent/(events.json|spare-))" { print $2 }' |
                 sed 's/kubelet-client-.*\.pem$/kubelet-client-/' | sort -u | xargs
 }
 

@@ -109,10 +109,33 @@ static void markdown_shared_options(FILE *f) {
                                 markdown_option(f, o);
 }
 
+/* Returns the first command before `c` that has the same options, or NULL. A short list is repeated. */
+static const struct command *earlier_with_equal_options(const struct command *c) {
+        for (const struct command *other = &tree_root; other != c; other = tree_next(other)) {
+                const struct command_option *a, *b;
+                size_t n = 0;
+
+                while ((a = tree_option_at(c, n)) && (b = tree_option_in(other->options, a->name)) &&
+                       !strcmp(a->help, b->help))
+                        n++;
+                if (other->summary && n > 3 && !a && !tree_option_at(other, n))
+                        return other;
+        }
+        return NULL;
+}
+
 static void markdown_options(FILE *f, const struct command *c) {
+        const struct command *earlier = earlier_with_equal_options(c);
         const struct command_option *o;
         size_t own = 0, shared = 0;
 
+        if (earlier) {
+                fprintf(f, "\nIt has the options of [`%s`](#triarch-", earlier->path);
+                for (const char *p = earlier->path; *p; p++)
+                        fputc(*p == ' ' ? '-' : *p, f);
+                fputs(").\n", f);
+                return;
+        }
         for (size_t i = 0; (o = tree_option_at(c, i)); i++)
                 if (!is_shared(c, o)) {
                         fputs(own++ ? "" : "\n", f);
@@ -127,27 +150,53 @@ static void markdown_options(FILE *f, const struct command *c) {
                 fputc('\n', f);
 }
 
-/* Tests whether an example combines options or redirects. Any other only repeats the usage or one option. */
-static bool is_useful_example(const char *line) {
-        const char *option = strstr(line, " -");
+/* The commands whose details other pages explain. A link replaces the rest of their description. */
+static const struct explained {
+        const char *path;
+        int paragraphs; /* that the reference keeps */
+        const char *links;
+} explained[] = {
+        { "join", 1,
+          "[workers](../getting-started/workers.md), [witnesses](../getting-started/witness.md) and "
+          "[unfinished joins](../troubleshooting.md#a-join-stops-halfway)" },
+        { "adopt", 1, "[the steps](../operations/adopt.md)" },
+        { "reset", 2, "[what it keeps](host-changes.md#what-reset-keeps)" },
+        { "master remove", 1, "[the conditions and questions](recovery.md#removal-and-replacement)" },
+        { "node remove", 1, "[the steps](../getting-started/workers.md#remove-a-worker)" },
+        { "maintenance", 1, "[the steps](../operations/maintenance.md)" },
+        { "maintenance defragment", 1, "[etcd's disk space](../operations/etcd-space.md)" },
+        { "config apply", 1,
+          "[the steps](../operations/configuration-changes.md), also "
+          "[with a bundle](../operations/applications.md)" },
+        { "upgrade apply", 1, "[the steps](../operations/upgrade-kubernetes.md)" },
+        { "certs rotate-ca", 1, "[the steps](../operations/ca-rotation.md)" },
+        { "certs rotate-ca undo", 1, "[the steps](../operations/ca-rotation.md#undo-a-rotation)" },
+        { "certs generate-csr", 1, "[the steps](../getting-started/external-ca.md#external-ca)" },
+        { "snapshot save", 1, "[the daily snapshots](recovery.md#how-long-snapshots-are-kept)" },
+        { "recover", 2,
+          "[the steps](../operations/backup-restore.md) and [the limits](recovery.md#recovery)" },
+        { "cluster shutdown", 1, "[which pods stop, and the errors](shutdown.md)" },
+        { "cluster readdress", 1,
+          "[the format of FILE, and the steps](../operations/shutdown-and-move.md#at-the-old-site)" },
+};
 
-        return (option && strstr(option + 1, " -")) || strpbrk(line, "<>|");
-}
+static void markdown_description(FILE *f, const struct command *c) {
+        const struct explained *e = NULL;
+        CLEANUP(freep) char *text = strdup(c->description);
+        int paragraphs = 0;
 
-/* Each example is a comment and a command line. */
-static void markdown_examples(FILE *f, const struct command *c) {
-        CLEANUP(freep) char *copy = strdup(c->examples);
-        char *rest = copy;
-        size_t n = 0;
-
-        while (rest) {
-                const char *comment = strsep(&rest, "\n"), *line = strsep(&rest, "\n");
-
-                if (line && is_useful_example(line))
-                        fprintf(f, "%s%s\n%s\n", n++ ? "" : "\n```sh\n", comment, line);
-        }
-        if (n)
-                fputs("```\n", f);
+        if (!text)
+                abort();
+        for (size_t i = 0; i < ARRAY_SIZE(explained); i++)
+                if (!strcmp(explained[i].path, c->path))
+                        e = &explained[i];
+        for (char *p = text; e && (p = strchr(p, '\n')); p++)
+                if (++paragraphs == e->paragraphs)
+                        *p = '\0';
+        markdown_text(f, text);
+        if (e)
+                fprintf(f, " See %s.", e->links);
+        fputc('\n', f);
 }
 
 /* A subcommand repeats nothing of its command, but says so if it needs less. */
@@ -161,8 +210,7 @@ static void print_needs(FILE *f, const struct command *c) {
 /* Omits what the heading or the sections of the subcommands already say. */
 static void markdown_command(FILE *f, const struct command *c) {
         fprintf(f, "\n%s triarch %s\n\n", tree_is_child(&tree_root, c) ? "##" : "###", c->path);
-        markdown_text(f, c->description);
-        fputc('\n', f);
+        markdown_description(f, c);
         print_needs(f, c);
         if (!c->usage)
                 return;
@@ -175,17 +223,14 @@ static void markdown_command(FILE *f, const struct command *c) {
                 markdown_phases(f);
         if (c->args != ARGS_PHASE) /* its description refers to the options of `init` */
                 markdown_options(f, c);
-        markdown_examples(f, c);
 }
 
 static void reference_markdown(FILE *f) {
         fputs("<!-- Generated from agent/cli/tree/; tests/unit/cli/test_manual.c explains how to update "
               "it. -->\n"
               "# Command reference\n\n"
-              "`triarch help COMMAND --all` prints the same information, and more examples. Every command "
-              "accepts "
-              "`-h` "
-              "and\n"
+              "`triarch help COMMAND --all` prints the full description, and examples. Every command "
+              "accepts `-h` and\n"
               "`--help`. The options `--root` (alias `--rootfs`), `-o` and `-v` may also precede the "
               "command.\n\n"
               "Every command also accepts `-y` and `--yes`. They answer its confirmation prompt, if it has "

@@ -106,9 +106,9 @@ static void print_refused(FILE *out, const struct row *row) {
 
         fprintf(out, "| %s | `%s` | ", row->kind->kind, row->path);
         if (f->ops)
-                fprintf(out, "any value but `%s` | %s |\n", f->def, f->refused);
+                fprintf(out, "any value but `%s` |\n", f->def);
         else
-                fprintf(out, "always | %s |\n", f->refused);
+                fputs("always |\n", out);
 }
 
 struct table {
@@ -131,7 +131,7 @@ static void table_end(struct table *t, char **page, const char *heading) {
         free(t->text);
 }
 
-static void render_kind(char **page, const char *kind, FILE *refused, FILE *fixed) {
+static void render_kind(char **page, const char *kind, FILE *refused) {
         CLEANUP(freep) struct rows *rows = rows_of(kind), *init = rows_of(INIT_KIND);
         struct table fields;
 
@@ -144,9 +144,6 @@ static void render_kind(char **page, const char *kind, FILE *refused, FILE *fixe
                         continue;
                 }
                 print_field(fields.out, *page, rows, row);
-                if (!strcmp(changeable(rows, row), "no") && !strchr(row->path, '[') &&
-                    strncmp(row->path, "vip.", 4) != 0)
-                        fprintf(fixed, "| %s | `%s` | %s |\n", kind, row->path, field_fixed(row->path));
         }
         table_end(&fields, page, kind);
 }
@@ -154,24 +151,19 @@ static void render_kind(char **page, const char *kind, FILE *refused, FILE *fixe
 static void test_page_is_up_to_date(void **state) {
         static const char *const kinds[] = { AGENT_KIND, CLUSTER_KIND, INIT_KIND, JOIN_KIND };
         CLEANUP(freep) char *page = doc_read(CONFIG_PAGE);
-        struct table refused, fixed;
+        struct table refused;
 
         (void)state;
-        table_begin(&refused, "| Kind | Field | Refused | Reason or alternative |");
-        table_begin(&fixed, "| Kind | Field | Reason |");
-        fprintf(fixed.out, "| " AGENT_KIND " | the fields of `vip` that are marked *no* | %s |\n",
-                field_fixed("vip"));
+        table_begin(&refused, "| Kind | Field | Refused |");
         for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-                render_kind(&page, kinds[i], refused.out, fixed.out);
+                render_kind(&page, kinds[i], refused.out);
         for (const struct config_kind *k = config_kinds; k->kind; k++) {
                 assert_non_null(strstr(page, k->api_version));
                 assert_true(k->refused || strstr(page, k->kind));
                 if (k->refused)
-                        fprintf(refused.out, "| %s | the whole document | always | %s |\n", k->kind,
-                                k->refused);
+                        fprintf(refused.out, "| %s | the whole document | always |\n", k->kind);
         }
         table_end(&refused, &page, "Refused fields");
-        table_end(&fixed, &page, "Fields that cannot change");
         doc_expect(CONFIG_PAGE, page);
 }
 

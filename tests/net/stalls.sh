@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154,SC2034 # isolate sets dir, and the test reads target
 . "$(dirname "${BASH_SOURCE[0]}")/agents.sh"
 . "$here/services.sh"
-needs openssl python3 nft
+needs openssl python3 nft iptables
 
 prefix=10.77.0. length=24 family=ip
 ! is_case ipv6 || prefix=fd77:: length=64 family=ip6
@@ -41,7 +41,7 @@ client() { in_ns "$1" python3 -c "$client_program" "$dir/ca.crt" "${server:-$vip
 is_diverted() { [[ $(client "$1") == n[^$owner] ]]; }                                             # HOST
 holders() { for i in $hosts; do [ -z "$(ip -n "h$i" -o address show to "$vip")" ] || echo "$i"; done; }
 has_moved() { [[ $(holders) == [^$owner] ]]; }
-has_table() { in_ns "$owner" nft list table $family triarch_api &>/dev/null; }
+has_table() { grep -q -e dnat -e jump <(in_ns "$owner" nft list table $family triarch_api 2>/dev/null); } # with rules
 lacks_table() { ! has_table; }
 reads_take() { for i in "${@:2}"; do echo "$1" >"$dir/a$i/etcd"; done; } # SECONDS I...
 

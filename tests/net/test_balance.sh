@@ -55,7 +55,7 @@ for i in range(int(sys.argv[2])):
 print(" ".join("%s=%d" % x for x in sorted(seen.items())))
 END
 connect() { in_ns ${2:-4} python3 "$dir/connect.py" "$dir/ca.crt" $1; } # N [HOST]
-table_on() { in_ns $1 nft list tables 2>/dev/null | grep -q triarch_api; }
+table_on() { grep -q dnat <(in_ns $1 nft list table ip triarch_api 2>/dev/null); } # with rules
 tables() { local i; for i in $hosts; do table_on $i && printf '%s ' $i; done; }
 targets_are() { field_is $owner 'len(s["loadBalancing"]["targets"]) if s["loadBalancing"]["spreads"] else 0' $1; }
 spreads_over() { # WHAT N EXPECTED [HOST]: N connections go as expected, from HOST

@@ -6,6 +6,22 @@
 # Case ipv6: ci, timed
 . "$(dirname "$0")/stalls.sh"
 isolate "$@"
+
+# Binds the netfilter queue 98 like kube-network-policies, sends it a packet, and gives no verdict.
+queue_packet() {
+	must in_ns "$owner" iptables -A OUTPUT -p udp --dport 9 -j NFQUEUE --queue-num 98
+	in_ns "$owner" python3 -c '
+import socket, struct, sys, time
+queue = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 12)
+for kind, value in (1, struct.pack("!BxH", 1, 0)), (2, struct.pack("!IBxxx", 128, 2)):  # bind; copy packets
+    body = struct.pack("!BBH", 0, 0, 98) + struct.pack("HH", 4 + len(value), kind) + value
+    queue.send(struct.pack("IHHII", 16 + len(body), 3 << 8 | 2, 1, 0, 0) + body)
+socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("127.0.0.1", 9))
+time.sleep(30)' &
+	must wait_for 5 is_queued
+}
+is_queued() { in_ns "$owner" grep -E '^ *98 +[0-9]+ +1 ' /proc/net/netfilter/nfnetlink_queue; }
+
 start_masters
 must in_ns "$owner" nft "table inet firewall { chain in { type filter hook input priority 10; $family saddr ${prefix}5 tcp dport 6443 drop; }; }"
 check "the holder serves its clients itself" prints "n$owner" client 4
@@ -43,8 +59,10 @@ must wait_for 60 all_healthy
 owner=$(holders)
 reads_take 0.7 "$owner"
 must wait_for 5 has_table
+queue_packet
 reads_take 0 "$owner"
 check_within 6 "without an open connection, the rules are removed" lacks_table
+check "a packet that waits for a policy controller's verdict has not been dropped" is_queued
 
 for verdict in drop reject; do
 	must in_ns "$owner" nft "table inet router { chain forward { type filter hook forward priority 0; counter $verdict; }; }"

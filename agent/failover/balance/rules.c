@@ -58,15 +58,19 @@ bool balance_equal(const struct balance *a, const struct balance *b) {
                same(a->members, a->n_members, b->members, b->n_members);
 }
 
-static void put_sets(struct writer *w, const struct balance *b) {
-        static const char *const names[] = { "clients", "tried", "passed" };
+/* `flush table` leaves the sets of an earlier diversion, with their elements. */
+static void put_sets(struct writer *w, const struct balance *b, const char *ip) {
+        static const char *const names[] = { "clients", "tried", "passed", "vips" };
         const char *type = b->self.family == AF_INET6 ? "ipv6_addr" : "ipv4_addr";
 
-        for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-                put(w, "set %s { type %s; flags dynamic; size 65535; }\n", names[i], type);
-        put(w, "set vips { type %s; elements = ", type);
+        for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+                put(w, "add set %s " BALANCE_TABLE " %s { type %s; flags dynamic; size 65535; }\n", ip,
+                    names[i], type);
+                put(w, "flush set %s " BALANCE_TABLE " %s\n", ip, names[i]);
+        }
+        put(w, "add element %s " BALANCE_TABLE " vips ", ip);
         put_list(w, b->vips, b->n_vips, NULL);
-        put(w, "; }\n");
+        put(w, "\n");
 }
 
 /* A forwarded connection does not pass this machine's input chains, and reaches its target from a master's
@@ -94,7 +98,6 @@ static void put_rules(struct writer *w, const struct balance *b, const char *ip)
         const bool diverts = b->n_members > 0;
 
         if (diverts) {
-                put_sets(w, b);
                 put_admission(w, b, ip);
                 put_fallback(w, ip);
         }
@@ -126,9 +129,12 @@ int balance_text(const struct balance *b, char *out, size_t size) {
         const char *ip = b->self.family == AF_INET6 ? "ip6" : "ip";
         struct writer w = { out, size, 0 };
 
-        /* Add the table first, so that the deletion succeeds whether or not the table existed. */
-        put(&w, "add table %s " BALANCE_TABLE " { flags owner; }\ndelete table %s " BALANCE_TABLE "\n", ip,
+        /* The chains stay. When a base chain is deleted, the kernel drops all packets that wait for a verdict
+         * from user space, such as that of kube-network-policies. */
+        put(&w, "add table %s " BALANCE_TABLE " { flags owner; }\nflush table %s " BALANCE_TABLE "\n", ip,
             ip);
+        if (balance_spreads(b) && b->n_members > 0)
+                put_sets(&w, b, ip);
         if (balance_translates(b)) {
                 put(&w, "table %s " BALANCE_TABLE " {\nflags owner;\n", ip);
                 if (balance_spreads(b))

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#define NONE     "add table ip triarch_api { flags owner; }\ndelete table ip triarch_api\n"
+#define NONE     "add table ip triarch_api { flags owner; }\nflush table ip triarch_api\n"
 #define ONLY_SYN "tcp flags & (syn | ack) == syn"
 
 static struct vrrp_ip ip(const char *text) {

@@ -61,7 +61,16 @@ static int flannel_cni_image(const struct tmpl_values *v, char *out, size_t size
                              size);
 }
 
-/* The images in kubeadm's order, followed by flannel's. If `print` is NULL, the tag is the Kubernetes
+/* It has a directory in the default registry, like CoreDNS. */
+static int policies_image(const struct tmpl_values *v, char *out, size_t size) {
+        const char *name = !strcmp(v->image_repository, DEFAULT_REPOSITORY)
+                                   ? "networking/kube-network-policies"
+                                   : "kube-network-policies";
+
+        return print_default(v, TMPL_TAG_POLICIES, v->image_repository, name, out, size);
+}
+
+/* The images in kubeadm's order, followed by the pod network's. If `print` is NULL, the tag is the Kubernetes
  * version. */
 static const struct image {
         const char *name;
@@ -76,11 +85,14 @@ static const struct image {
         { "etcd", tmpl_etcd_image },
         { "flannel", flannel_image },
         { "flannel-cni-plugin", flannel_cni_image },
+        { "kube-network-policies", policies_image },
 };
 
 static bool is_wanted(const struct tmpl_values *v, const struct image *image) {
         if (!strcmp(image->name, "kube-proxy"))
                 return !v->proxy_disabled;
+        if (!strcmp(image->name, "kube-network-policies"))
+                return v->network_policies;
         if (!strncmp(image->name, "kube-", 5))
                 return !v->witness;
         if (!strcmp(image->name, "coredns"))

@@ -46,6 +46,7 @@ struct tmpl_values {
         struct tmpl_tags tags;                              /* the default tags; zeros: tmpl_tags_default() */
         bool dns_disabled, proxy_disabled;
         const char *flannel_image_repository; /* NULL: no flannel */
+        bool network_policies;                /* kube-network-policies runs beside flannel */
         const char *node_name, *advertise_address;
         unsigned bind_port;
         const char *cluster_name, *dns_domain, *service_subnet; /* subnets: "A,B" for dual-stack */

@@ -7,12 +7,16 @@
 #define FLANNEL_TAG     "v0.28.11"
 #define FLANNEL_CNI_TAG "v1.10.0-flannel1"
 
+#define POLICIES_TAG       "v1.2.0"
+#define POLICIES_FIRST_TAG "v1.2.0" /* part of the record's format; never changes */
+
 #define MAJOR       "v1."
 #define TAG_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 const char *tmpl_tag_name(enum tmpl_tag i) {
-        static const char *const names[TMPL_TAGS] = { "etcd", "coredns", "pause", "flannel",
-                                                      "flannel-cni-plugin" };
+        static const char *const names[TMPL_TAGS] = {
+                "etcd", "coredns", "pause", "flannel", "flannel-cni-plugin", "kube-network-policies"
+        };
 
         return names[i];
 }
@@ -25,8 +29,8 @@ const char *tmpl_tag_in(const char *image, enum tmpl_tag i) {
 }
 
 static struct tmpl_tags tags_of_row(const char *version, const struct tmpl_version *row) {
-        const char *const tags[TMPL_TAGS] = { row->etcd, row->coredns, row->pause, FLANNEL_TAG,
-                                              FLANNEL_CNI_TAG };
+        const char *const tags[TMPL_TAGS] = { row->etcd,   row->coredns,    row->pause,
+                                              FLANNEL_TAG, FLANNEL_CNI_TAG, POLICIES_TAG };
         struct tmpl_tags t = { 0 };
 
         snprintf(t.kubernetes, sizeof t.kubernetes, "%s", version);
@@ -50,12 +54,13 @@ struct tmpl_tags tmpl_tags_resolve(const struct tmpl_tags *recorded, const char 
                 return tmpl_tags_unrecorded(version);
         if (!strcmp(recorded->kubernetes, version))
                 return *recorded;
-        /* kubeadm has changed the version. It uses the tags of our table, and leaves flannel alone. */
-        memcpy(t.of[TMPL_TAG_FLANNEL], recorded->of[TMPL_TAG_FLANNEL], TMPL_TAG_SIZE);
-        memcpy(t.of[TMPL_TAG_FLANNEL_CNI], recorded->of[TMPL_TAG_FLANNEL_CNI], TMPL_TAG_SIZE);
+        /* kubeadm has changed the version. It uses the tags of our table, and leaves the others alone. */
+        for (enum tmpl_tag i = TMPL_TAG_FLANNEL; i < TMPL_TAGS; i++)
+                memcpy(t.of[i], recorded->of[i], TMPL_TAG_SIZE);
         return t;
 }
 
+/* An absent name leaves `ret` unchanged, and is valid if that has a default. */
 static bool read_value(const char *line, const char *name, const char *letters, char ret[TMPL_TAG_SIZE]) {
         const size_t n_name = strlen(name);
         const char *word = line;
@@ -64,7 +69,7 @@ static bool read_value(const char *line, const char *name, const char *letters, 
         while (strncmp(word, name, n_name) != 0 || word[n_name] != '=') {
                 word += strcspn(word, " \r\n");
                 if (*word++ != ' ')
-                        return false;
+                        return *ret != '\0';
         }
         word += n_name + 1;
         n = strcspn(word, " \r\n");
@@ -75,8 +80,8 @@ static bool read_value(const char *line, const char *name, const char *letters, 
 }
 
 bool tmpl_tags_parse(const char *text, struct tmpl_tags *ret) {
-        struct tmpl_tags t = { 0 };
-        char minor[TMPL_TAG_SIZE], patch[TMPL_TAG_SIZE];
+        struct tmpl_tags t = { .of[TMPL_TAG_POLICIES] = POLICIES_FIRST_TAG };
+        char minor[TMPL_TAG_SIZE] = "", patch[TMPL_TAG_SIZE] = "";
 
         if (!read_value(text, "minor", "0123456789", minor) ||
             !read_value(text, "patch", TAG_LETTERS "+", patch))
@@ -98,6 +103,8 @@ const char *tmpl_tags_format(const struct tmpl_tags *t, char out[TMPL_TAGS_TEXT]
                                     minor + digits + 1);
 
         for (enum tmpl_tag i = 0; i < TMPL_TAGS; i++)
-                n += (size_t)snprintf(out + n, TMPL_TAGS_TEXT - n, " %s=%s", tmpl_tag_name(i), t->of[i]);
+                if (i != TMPL_TAG_POLICIES || strcmp(t->of[i], POLICIES_FIRST_TAG) != 0)
+                        n += (size_t)snprintf(out + n, TMPL_TAGS_TEXT - n, " %s=%s", tmpl_tag_name(i),
+                                              t->of[i]);
         return out;
 }

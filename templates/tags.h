@@ -4,7 +4,8 @@
  *      minor=33 patch=4 etcd=3.5.21-0 coredns=v1.12.0 pause=3.10 flannel=TAG flannel-cni-plugin=TAG
  *
  * The Kubernetes version is split, so that replacing it throughout a file does not give the new version the
- * old tags. A later release may add names. Pure. */
+ * old tags. A later release may add names. kube-network-policies is absent while it has its first tag, so
+ * that the records from before that image stay valid and unchanged. Pure. */
 #ifndef TEMPLATES_TAGS_H
 #define TEMPLATES_TAGS_H
 
@@ -14,9 +15,10 @@ enum tmpl_tag {
         TMPL_TAG_PAUSE,
         TMPL_TAG_FLANNEL,
         TMPL_TAG_FLANNEL_CNI,
+        TMPL_TAG_POLICIES,
         TMPL_TAGS
 };
-enum { TMPL_TAG_SIZE = 64, TMPL_TAGS_TEXT = 512 };
+enum { TMPL_TAG_SIZE = 64, TMPL_TAGS_TEXT = 640 };
 
 struct tmpl_tags { /* all zero: nothing is recorded */
         char kubernetes[TMPL_TAG_SIZE];

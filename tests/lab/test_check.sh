@@ -48,7 +48,7 @@ healthy() {
 import json, sys
 r = json.load(open(sys.argv[1]))
 assert sys.argv[2] == "0" and r["nodes"] == ["host1", "host2", "host3", "host4"] and len(r["tests"]) == 9
-assert all(t["result"] == "passed" or (t["name"], t["result"]) == ("etcd-disk", "warning") for t in r["tests"])' "$log" "$status"
+assert all(t["result"] == "passed" or (t["name"], t["result"]) in [("etcd-disk", "warning"), ("network-policy", "skipped")] for t in r["tests"])' "$log" "$status"
         [ "$failures" = 0 ] || cat "$log"
 }
 

@@ -3,7 +3,8 @@
 
 usage: vm_images.py ARCHIVE BASE PROGRAMS NAME...
 
-Each image has two layers: the directory BASE, and its programs from the directory PROGRAMS.
+Each image has two layers: the directory BASE, and its programs from the directory PROGRAMS. No package has
+kube-network-policies, so its image is left out unless PROGRAMS has `netpol`.
 """
 import io
 import sys
@@ -13,7 +14,7 @@ from pathlib import Path
 from images import BIN, COREDNS, IPTABLES, USERLAND, tar, write_archive
 
 SCRIPTS = Path(__file__).parent / "vm"
-APPLETS = "awk cat cp dd hostname httpd ip ln mkdir nslookup sed sh sleep timeout touch wget".split()
+APPLETS = "awk cat cp dd grep hostname httpd ip ln mkdir nslookup sed sh sleep timeout touch wget".split()
 
 
 def base_layer(base):
@@ -39,13 +40,18 @@ def content(name, programs):
         return ["/opt/bin/flanneld"], {f"opt/bin/{program}": read(program) for program in ("flanneld", "install-conf")}
     if name == "flannel-cni-plugin":
         return ["sh"], {"flannel": read("flannel")}
+    if name == "kube-network-policies":
+        return ["/bin/netpol"], {"usr/bin/netpol": read("netpol")}
     return [name], {f"{BIN}/{name}": read(name)}
 
 
 def main(target, base, programs, *names):
     shared, images = base_layer(Path(base)), {}
     for name in names:
-        entrypoint, files = content(name.rsplit("/", 1)[1].split(":")[0], Path(programs))
+        short = name.rsplit("/", 1)[1].split(":")[0]
+        if short == "kube-network-policies" and not Path(programs, "netpol").exists():
+            continue
+        entrypoint, files = content(short, Path(programs))
         images[name] = entrypoint, [shared, tar(files)]
     write_archive(target, images, oci=True, complete=True)
 

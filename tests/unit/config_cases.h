@@ -159,6 +159,8 @@ static const struct config_case config_cases[] = {
           SEEN("unit/render/test_addon.c", "test_networks_and_backends", "flannel_backend") },
         { AGENT_KIND, "flannel.imageRepository", "mirror.example/flannel", "where its images are",
           SEEN("unit/render/test_addon.c", "test_images", "flannel_image_repository") },
+        { AGENT_KIND, "flannel.networkPolicies", "true", "whether NetworkPolicies are enforced",
+          SEEN("unit/render/test_addon.c", "test_images", "network_policies") },
         { AGENT_KIND, "allowNetworkOverlap", "true", "accept pod and service networks that overlap the LAN",
           SEEN("net/test_kubeadm.sh", NULL, "allowNetworkOverlap") },
         { AGENT_KIND, "apiServerLoadBalancing", "true", "the VIP's owner spreads connections",

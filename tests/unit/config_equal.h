@@ -144,6 +144,7 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_int_equal(a->kubelet_certs, b->kubelet_certs);
         assert_int_equal(a->cni, b->cni);
         assert_int_equal(a->flannel_backend, b->flannel_backend);
+        assert_int_equal(a->network_policies, b->network_policies);
         expect_text(a->flannel_image_repository, b->flannel_image_repository);
         assert_int_equal(a->witness, b->witness);
         assert_int_equal(a->allow_network_overlap, b->allow_network_overlap);

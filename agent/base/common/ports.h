@@ -21,6 +21,7 @@
 #define PORT_METRICS             7645  /* default of metrics: the agent's loopback port */
 #define PORT_BUNDLE              7646  /* triarch-bundle.socket */
 #define PORT_LOGS                7647  /* triarch-logs.socket */
+#define PORT_POLICIES_METRICS    7649  /* kube-network-policies, on the loopback address */
 
 /* Converts a port to a string literal: "https://[::1]:" PORT_TEXT(PORT_ETCD_CLIENTS) */
 #define PORT_TEXT(port)  PORT_TEXT_(port)

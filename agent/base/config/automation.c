@@ -8,6 +8,13 @@ void config_inherit_automation(struct config *c, const struct config *current) {
                 c->etcd_auto_repair = current ? current->etcd_auto_repair : c->etcd_external.endpoints.n == 0;
         if (current && c->kubelet_certs == KUBELET_CERTS_UNSET)
                 c->kubelet_certs = current->kubelet_certs;
+        if (current && !c->network_policies_given)
+                c->network_policies = current->network_policies;
+}
+
+void config_assume_new_images(struct config *c) {
+        if (!c->network_policies_given)
+                c->network_policies = true;
 }
 
 int config_inherit_bundle_keys(struct config *c, const struct config *current) {

@@ -8,10 +8,14 @@
 
 #include "agent/base/config/settings.h"
 
-/* Fills these fields and kubeletServingCertificates, if the operator's file omits them, from `current`, which
- * is NULL for a new cluster. */
+/* Fills these fields, kubeletServingCertificates and flannel.networkPolicies, if the operator's file omits
+ * them, from `current`, which is NULL for a new cluster. */
 void config_inherit_automation(struct config *c, const struct config *current);
-/* Does the same for bundleKeys, so that an omission never turns the verification off. Returns 0 or -ENOMEM.
+/* Turns on the add-ons that `init` gives a new cluster unless the file forbids them, so that a bundle or a
+ * mirror for that file gets their images. */
+void config_assume_new_images(struct config *c);
+/* Works like config_inherit_automation() for bundleKeys, so that an omission never turns the verification
+ * off. Returns 0 or -ENOMEM.
  */
 int config_inherit_bundle_keys(struct config *c, const struct config *current);
 

@@ -148,6 +148,8 @@ static const char defaults[] =
         "  backend: vxlan\n"
         "  # This default follows imageRepository. To use ghcr.io anyway, write ghcr.io:443/flannel-io.\n"
         "  imageRepository: ghcr.io/flannel-io\n"
+        "  # If true, kube-network-policies enforces NetworkPolicies; the default of a new cluster.\n"
+        "  #networkPolicies: true\n"
         "\n"
         "# If true, the pod and service networks may overlap each other or the LAN. `triarch adopt` sets\n"
         "# this for a cluster that already runs that way.\n"

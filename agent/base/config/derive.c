@@ -272,6 +272,7 @@ int config_derive(struct config_reader *r) {
         r->c->bundle_keys_given = config_place(r, &r->c->bundle_keys);
         r->c->manifests_given = config_place(r, &r->c->manifests);
         r->c->node_failover_given = config_place(r, &r->c->node_failover);
+        r->c->network_policies_given = config_place(r, &r->c->network_policies);
         r->c->etcd_auto_repair_given = config_place(r, &r->c->etcd_auto_repair);
         if ((k = derive_name(r)) == 0 && (k = derive_vips(r)) == 0 && (k = derive_state_dir(r->c)) == 0 &&
             r->c->cluster && (k = config_derive_flannel(r)) == 0)

@@ -18,6 +18,8 @@ static const char *configured_tag(const struct config *c, enum tmpl_tag i) {
         case TMPL_TAG_FLANNEL:
         case TMPL_TAG_FLANNEL_CNI:
                 return c->cni == CNI_NONE || !c->pod_subnet ? "" : NULL;
+        case TMPL_TAG_POLICIES:
+                return c->network_policies ? configured_tag(c, TMPL_TAG_FLANNEL) : "";
         default:
                 return NULL;
         }

@@ -268,6 +268,8 @@ struct config {
         enum config_cni cni; /* flannel by default in a cluster */
         enum flannel_backend flannel_backend;
         char *flannel_image_repository; /* ghcr.io/flannel-io */
+        bool network_policies;          /* flannel.networkPolicies */
+        bool network_policies_given;    /* see automation.h; never written */
         bool allow_network_overlap;     /* pod and service networks may overlap each other and the LAN */
         bool api_load_balancing;        /* apiServerLoadBalancing */
         struct pool pool;               /* serviceAddresses; empty: Services get no addresses */

@@ -271,6 +271,7 @@ static void warn_unused(const struct warner *w, const struct config *c) {
                 { c->cni == CNI_NONE && c->flannel_backend != FLANNEL_VXLAN, "flannel.backend",
                   "cni is none" },
                 { c->cni == CNI_NONE && flannel_repository, "flannel.imageRepository", "cni is none" },
+                { c->cni == CNI_NONE && c->network_policies, "flannel.networkPolicies", "cni is none" },
                 { c->dns_disabled && c->dns_image_repository, "dns.imageRepository", "dns.disabled is set" },
                 { c->dns_disabled && c->dns_image_tag, "dns.imageTag", "dns.disabled is set" },
                 { c->proxy_disabled && c->kube_proxy_config_text, "the KubeProxyConfiguration",

@@ -84,6 +84,8 @@ static void warn_tcp(const struct warner *w, const struct config *c) {
                 { "triarch-bundle.socket", PORT_BUNDLE },
                 { "triarch-logs.socket", PORT_LOGS },
                 { "flannel", c->cni == CNI_FLANNEL ? PORT_FLANNEL_HEALTHZ : 0 },
+                { "kube-network-policies",
+                  c->cni == CNI_FLANNEL && c->network_policies ? PORT_POLICIES_METRICS : 0 },
                 { "etcd's listen-metrics-urls",
                   port_in(config_argument(&c->etcd.extra_args, "listen-metrics-urls"), PORT_ETCD_METRICS) },
                 { "the kubelet", kubelet_port(c, "port", "port", PORT_KUBELET) },

@@ -3,6 +3,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/cli/setup/init_kubelets.h"
+#include "agent/cli/setup/init_policies.h"
 #include "agent/state/keys/ring_files.h"
 #include <errno.h>
 
@@ -97,6 +98,7 @@ static int default_encryption(struct init_input *in, struct error *e) {
 int init_defaults_apply(struct init_input *in, struct error *e) {
         in->target = init_target_find(in);
         init_default_kubelets(in);
+        init_default_policies(in, has_etcd_data(in->ctx.root, in->config));
         return default_encryption(in, e);
 }
 
@@ -116,4 +118,7 @@ void init_defaults_print(const struct init_input *in) {
                 progress_print("[init] triarch does not sign or verify the kubelets' serving certificates, "
                                "because %s",
                                in->unmanaged_kubelets);
+        if (in->ignored_policies)
+                progress_print("[init] triarch does not enforce NetworkPolicies, because %s",
+                               in->ignored_policies);
 }

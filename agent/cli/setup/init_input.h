@@ -37,7 +37,8 @@ struct init_input {
 
         /* Set by init_input_import() */
         enum init_target target;
-        const char *not_encrypted; /* why Secrets are not encrypted by default, or NULL; static */
+        const char *ignored_policies; /* why a new cluster gets no policy controller, or NULL; static */
+        const char *not_encrypted;    /* why Secrets are not encrypted by default, or NULL; static */
 };
 
 /* The steps, in their order. Each returns 0, or a negative errno with *e. */

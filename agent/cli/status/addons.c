@@ -4,12 +4,11 @@
 #include "agent/base/common/paths.h"
 #include "agent/cli/status/priv.h"
 #include "agent/lifecycle/recheck/deleted.h"
+#include "agent/setup/init/policy_controller.h"
 #include "agent/state/manifests/apply.h"
 #include <errno.h>
 
 enum { CALL_MS = 2000 };
-
-#define ENFORCER_ANNOTATION "triarch.dev/enforces-network-policies"
 
 /* A log line need not be valid UTF-8, which JSON requires. */
 static void make_valid_utf8(char *cause) {
@@ -20,44 +19,49 @@ static void make_valid_utf8(char *cause) {
                         *s = '?';
 }
 
-/* Looks at the containers, because a controller may also be part of flannel's own DaemonSet. */
-static bool enforces_policies(const json_t *daemon_set) {
-        static const char *const controllers[] = { "kube-network-policies", "kube-router", "calico", "cilium",
-                                                   "antrea" };
-        const json_t *container;
+/* Only our own controller's pods tell whether they work. Returns 1 if the policies count as enforced, 0 if
+ * not, or a negative errno. */
+static int find_controller(const struct addon_query *q, const json_t *daemon_sets,
+                           struct status_addon *flannel) {
+        const json_t *o, *ours = NULL;
+        struct addon_health h;
+        struct error e;
         size_t i;
+        int r;
 
-        if (json_int(json_object_get(daemon_set, "status"), "desiredNumberScheduled") == 0)
-                return false;
-        if (!strcmp(json_text(json_at(daemon_set, "metadata", "annotations"), ENFORCER_ANNOTATION), "true"))
-                return true;
-        json_array_foreach(json_at(json_at(daemon_set, "spec", "template"), "spec", "containers"), i,
-                           container) {
-                for (size_t j = 0; j < ARRAY_SIZE(controllers); j++)
-                        if (strstr(json_text(container, "name"), controllers[j]) ||
-                            strstr(json_text(container, "image"), controllers[j]))
-                                return true;
+        json_array_foreach(daemon_sets, i, o) {
+                if (!policy_controller_is(o) ||
+                    json_int(json_object_get(o, "status"), "desiredNumberScheduled") == 0)
+                        continue;
+                if (!policy_controller_is_ours(o))
+                        return 1;
+                ours = o;
         }
-        return false;
+        if (!ours)
+                return 0;
+        if ((r = addon_health_read_policies(q, ours, &h, &e)) < 0)
+                return r;
+        memcpy(flannel->policies_cause, h.cause, sizeof h.cause);
+        return h.state == ADDON_READY;
 }
 
 /* Counts the NetworkPolicies that no controller enforces. Does nothing if a request fails. */
-static void count_ignored_policies(struct kube *k, struct status_addon *flannel) {
+static void count_ignored_policies(const struct addon_query *q, struct status_addon *flannel) {
         static const struct kube_ref policies = { "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL };
         static const struct kube_ref controllers = { "apps/v1", "DaemonSet", NULL, NULL };
         CLEANUP(jread_decref) json_t *daemon_sets = NULL;
         struct error e;
         size_t n = 0;
+        int enforced;
 
-        if (kube_count(k, &policies, &n, &e) < 0)
+        if (kube_count(q->kube, &policies, &n, &e) < 0)
                 return;
-        if (n > 0 && kube_list(k, &controllers, &daemon_sets, &e) < 0)
+        if (n > 0 && kube_list(q->kube, &controllers, &daemon_sets, &e) < 0)
+                return;
+        if ((enforced = find_controller(q, daemon_sets, flannel)) < 0)
                 return;
         flannel->policies_counted = true;
-        for (size_t i = 0; i < json_array_size(daemon_sets); i++)
-                if (enforces_policies(json_array_get(daemon_sets, i)))
-                        return;
-        flannel->ignored_policies = n;
+        flannel->ignored_policies = enforced ? 0 : n;
 }
 
 static struct status_addon *add(struct status_addons *addons, const struct addon_health *health) {
@@ -126,7 +130,9 @@ void status_addons_collect(const struct config *c, struct status_addons *ret) {
                 return;
         }
         kube_limits(k, CALL_MS, 0);
-        r = addon_health_read(&(struct addon_query){ k, "", c->node_name, time(NULL) }, &all, &e);
+        const struct addon_query q = { k, "", c->node_name, time(NULL) };
+
+        r = addon_health_read(&q, &all, &e);
         if (r < 0) {
                 ret->access =
                         r == -EPERM ? deleted_admin_access(k, c) : fact_unknown(FACT_FAILED, "%s", e.message);
@@ -138,7 +144,7 @@ void status_addons_collect(const struct config *c, struct status_addons *ret) {
                 struct status_addon *a = add(ret, &all.v[i]);
 
                 if (!strcmp(a->health.name, "flannel"))
-                        count_ignored_policies(k, a);
+                        count_ignored_policies(&q, a);
         }
         add_deleted(k, c, ret);
         if (c->manifests.n || c->bundle.manifests)
@@ -163,9 +169,24 @@ size_t status_addons_ignored_policies(const struct status_addons *addons) {
         return n;
 }
 
-void status_addons_text(FILE *f, const struct status_addons *addons, bool always) {
-        const size_t ignored = status_addons_ignored_policies(addons);
+static void print_ignored_policies(FILE *f, const struct status_addon *flannel) {
+        const size_t n = flannel->ignored_policies;
+        const char *subject = n == 1 ? "NetworkPolicy has" : "NetworkPolicies have";
 
+        if (*flannel->policies_cause)
+                clean_line(f,
+                           "warning  %zu %s no effect on at least one node, because kube-network-policies "
+                           "does not work there: %s",
+                           n, subject, flannel->policies_cause);
+        else
+                fprintf(f,
+                        "warning  %zu %s no effect, because flannel allows all traffic. Set "
+                        "`flannel.networkPolicies: true`, or install another controller "
+                        "(docs/getting-started/cni.md)\n",
+                        n, subject);
+}
+
+void status_addons_text(FILE *f, const struct status_addons *addons, bool always) {
         if (addons->access.state == FACT_BAD)
                 clean_line(f, "problem  %s", addons->access.reason);
         for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++) {
@@ -177,9 +198,7 @@ void status_addons_text(FILE *f, const struct status_addons *addons, bool always
                                    a->manifests ? "objects applied" : "pods ready", *h->cause ? ": " : "",
                                    h->cause);
         }
-        if (ignored > 0)
-                fprintf(f,
-                        "warning  %zu %s no effect, because flannel allows all traffic. Install a policy "
-                        "controller, such as kube-network-policies (docs/getting-started/cni.md)\n",
-                        ignored, ignored == 1 ? "NetworkPolicy has" : "NetworkPolicies have");
+        for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++)
+                if (a->ignored_policies > 0)
+                        print_ignored_policies(f, a);
 }

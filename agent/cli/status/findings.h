@@ -87,7 +87,8 @@ struct status_addon {
         struct addon_health health;
         bool manifests; /* the operator's manifests, with objects in the place of pods */
         bool policies_counted;
-        size_t ignored_policies; /* NetworkPolicies that have no effect with flannel */
+        size_t ignored_policies;               /* NetworkPolicies that have no effect with flannel */
+        char policies_cause[ADDON_CAUSE_SIZE]; /* why triarch's controller does not enforce them, or "" */
 };
 struct status_addons {
         bool known;

@@ -16,6 +16,7 @@ static const struct {
         [CHECK_TEST_LOGS] = { "logs", "kubectl logs works", false },
         [CHECK_TEST_PORTS] = { "ports", "the masters reach each other and the kubelets", true },
         [CHECK_TEST_DISK] = { "etcd-disk", "99% of fsync calls took up to", true },
+        [CHECK_TEST_POLICY] = { "network-policy", "a connection that a NetworkPolicy denies fails", false },
 };
 
 static void append_names(char out[CHECK_TEXT_SIZE], const char *before, const struct check_survey *s,
@@ -122,6 +123,10 @@ static const char *exemption(const struct check_survey *s, const struct check_sy
                 return "the cluster has only one node";
         if (test == CHECK_TEST_DISK && s->config->etcd_external.endpoints.n > 0)
                 return "etcd is external";
+        if (test == CHECK_TEST_POLICY && s->policies == CHECK_POLICIES_NONE)
+                return "the cluster has no NetworkPolicy";
+        if (test == CHECK_TEST_POLICY && s->policies == CHECK_POLICIES_OVERLAP)
+                return "a NetworkPolicy for all pods of kube-system may admit the test's connection";
         return test == CHECK_TEST_DNS && s->no_dns ? "the cluster's DNS is disabled" : NULL;
 }
 

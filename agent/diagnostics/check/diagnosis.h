@@ -18,6 +18,7 @@ enum check_test {
         CHECK_TEST_LOGS,
         CHECK_TEST_PORTS,
         CHECK_TEST_DISK,
+        CHECK_TEST_POLICY,
         CHECK_TESTS,
 };
 enum check_result { CHECK_PASSED, CHECK_WARNING, CHECK_SKIPPED, CHECK_FAILED }; /* the highest one counts */

@@ -7,7 +7,7 @@
 #include "agent/state/render/values.h"
 #include <errno.h>
 
-static const char *const roles[CHECK_ROLES] = { "server", "client", "host" };
+static const char *const roles[CHECK_ROLES] = { "server", "isolated", "client", "host" };
 
 struct check_pod_name check_pod_name(const struct check_survey *s, size_t node, enum check_role role) {
         struct check_pod_name name;
@@ -77,6 +77,7 @@ int check_objects_create(struct check_objects *o, const char *image, struct erro
                 { "lifetime", lifetime },
                 { "image", image },
                 { "port", PORT_TEXT(CHECK_PORT) },
+                { "allowed_port", PORT_TEXT(CHECK_CLOSED_PORT) },
                 { 0 },
         };
         int r;
@@ -89,7 +90,9 @@ int check_objects_create(struct check_objects *o, const char *image, struct erro
             (r = create_from(o, "check-service", pairs, &service, e)) < 0)
                 return r;
         o->survey->service = check_read_addresses(json_at(service, "spec", "clusterIPs"));
-        return 0;
+        if (o->survey->policies < CHECK_POLICIES_EXPECTED)
+                return 0;
+        return create_from(o, "check-policy", pairs, NULL, e);
 }
 
 static int render_pod(const struct check_objects *o, size_t node, enum check_role role, json_t **ret,
@@ -119,7 +122,7 @@ static int render_pod(const struct check_objects *o, size_t node, enum check_rol
 static int set_arguments(json_t *containers, const struct check_pod *p, enum check_role role) {
         json_t *command = json_object_get(json_array_get(containers, 0), "command");
 
-        if (role == CHECK_SERVER)
+        if (check_role_serves(role))
                 return json_array_append_new(command, json_string("--serve"));
         for (const struct check_probe *q = p->probes; q < p->probes + p->n_probes; q++)
                 if (json_array_append_new(command, json_string(check_kind_names[q->kind])) < 0 ||
@@ -202,6 +205,8 @@ static int delete_dependents(struct check_objects *o, struct error *e) {
                 for (enum check_role role = 0; r == 0 && role < CHECK_ROLES; role++)
                         if (s->nodes[node].pods[role].state != CHECK_POD_ABSENT)
                                 r = delete_one(o, "v1", "Pod", check_pod_name(s, node, role).v, e);
+        if (r == 0 && s->policies >= CHECK_POLICIES_EXPECTED)
+                r = delete_one(o, "networking.k8s.io/v1", "NetworkPolicy", s->name, e);
         return r < 0 ? r : delete_one(o, "v1", "ServiceAccount", s->name, e);
 }
 

@@ -13,6 +13,16 @@ static void add(struct check_pod *p, enum check_kind kind, size_t peer, const ch
         p->peers[p->n_probes++] = (uint8_t)peer;
 }
 
+/* The destination's node enforces a policy, so a client tests its own node. */
+static void add_policy(struct check_node *n, size_t self) {
+        const struct check_pod *isolated = &n->pods[CHECK_ISOLATED];
+
+        for (size_t i = 0; isolated->state == CHECK_POD_RUNNING && i < isolated->ips.n; i++) {
+                add(&n->pods[CHECK_CLIENT], CHECK_ALLOWED, self, isolated->ips.v[i], CHECK_CLOSED_PORT);
+                add(&n->pods[CHECK_CLIENT], CHECK_DENIED, self, isolated->ips.v[i], CHECK_PORT);
+        }
+}
+
 static void plan_client(struct check_survey *s, size_t self) {
         struct check_pod *p = &s->nodes[self].pods[CHECK_CLIENT];
         char name[sizeof p->probes->target];
@@ -29,6 +39,7 @@ static void plan_client(struct check_survey *s, size_t self) {
         if (!s->no_dns)
                 add(p, CHECK_DNS, self, name, 0);
         add(p, CHECK_API, self, "kubernetes", 0);
+        add_policy(&s->nodes[self], self);
 }
 
 static void add_master_ports(const struct check_survey *s, struct check_pod *p, size_t peer) {

@@ -20,8 +20,9 @@ enum { ROUTES_S = 4, SERVICE_S = 10 };
 enum { REPEATS = 12, REPEATS_S = 8, FAILURES_ALLOWED = 1 };
 
 const char *const check_kind_names[CHECK_KINDS] = {
-        [CHECK_PATH] = "path", [CHECK_SERVICE] = "service", [CHECK_DNS] = "dns",     [CHECK_API] = "api",
-        [CHECK_TCP] = "tcp",   [CHECK_SESSION] = "session", [CHECK_FSYNC] = "fsync",
+        [CHECK_PATH] = "path",   [CHECK_SERVICE] = "service", [CHECK_DNS] = "dns",
+        [CHECK_API] = "api",     [CHECK_TCP] = "tcp",         [CHECK_SESSION] = "session",
+        [CHECK_FSYNC] = "fsync", [CHECK_ALLOWED] = "allowed", [CHECK_DENIED] = "denied",
 };
 
 typedef enum check_outcome (*attempt_fn)(struct check_probe *p);
@@ -139,6 +140,12 @@ static enum check_outcome try_connect(struct check_probe *p) {
         return outcome_of(fd);
 }
 
+static enum check_outcome try_closed_port(struct check_probe *p) {
+        const enum check_outcome outcome = try_connect(p);
+
+        return outcome == CHECK_REFUSED ? CHECK_OK : outcome;
+}
+
 static enum check_outcome try_server(struct check_probe *p) {
         CLEANUP(closep) int fd = tcp_connect(p->target, p->port, NULL, CONNECT_MS, NULL);
         char reply[sizeof CHECK_GREETING] = "";
@@ -211,6 +218,16 @@ static void repeatedly(struct check_probe *p, attempt_fn attempt) {
         }
 }
 
+/* A new policy takes a moment to apply, and a server that has just started may not listen yet. So the
+ * connection counts as denied only if it keeps failing. */
+static void until_denied(struct check_probe *p) {
+        struct waiting w = wait_begin((uint64_t)SERVICE_S * 1000000, 250);
+
+        do
+                until_success(p, try_connect, ROUTES_S);
+        while (p->reading.outcome == CHECK_OK && wait_more(&w));
+}
+
 static void *run_probe(void *userdata) {
         struct check_probe *p = userdata;
 
@@ -236,6 +253,12 @@ static void *run_probe(void *userdata) {
                 break;
         case CHECK_FSYNC:
                 check_fsync(p);
+                break;
+        case CHECK_ALLOWED:
+                until_success(p, try_closed_port, SERVICE_S);
+                break;
+        case CHECK_DENIED:
+                until_denied(p);
                 break;
         case CHECK_KINDS:
                 break;

@@ -11,8 +11,9 @@
 #include "agent/base/common/error.h"
 #include <stdint.h>
 
-#define CHECK_GREETING "triarch check\n" /* a server sends it to each client, and to its log */
-#define CHECK_PORT     7648
+#define CHECK_GREETING    "triarch check\n" /* a server sends it to each client, and to its log */
+#define CHECK_PORT        7648
+#define CHECK_CLOSED_PORT 7650
 enum { CHECK_POD_PROBES = 160, CHECK_DETAIL_SIZE = 200 };
 enum { CHECK_PROBE_MAX_S = 30 }; /* the time in which all probes of a pod complete */
 
@@ -24,6 +25,8 @@ enum check_kind {
         CHECK_TCP,     /* a connection to a node's port */
         CHECK_SESSION, /* whether the agent with this metrics port reaches the member with this name */
         CHECK_FSYNC,   /* the fsync times of the etcd with this metrics URL */
+        CHECK_ALLOWED, /* to a closed port that a NetworkPolicy allows; a refusal is a success */
+        CHECK_DENIED,  /* to an open port that a NetworkPolicy denies; the outcome is that of TCP */
         CHECK_KINDS,
 };
 enum check_outcome {

@@ -1,6 +1,10 @@
 #include "agent/diagnostics/check/problems.h"
 
 #define CONSEQUENCE "The pod network is broken. Fix that first."
+#define NO_CONTROLLER                                                                                        \
+        "No controller enforces NetworkPolicies there. With flannel, set `flannel.networkPolicies: true`. "  \
+        "If it is set, run `kubectl -n kube-system describe pods -l app=kube-network-policies`: the node "   \
+        "needs that image, and the kernel module nft_queue."
 
 const struct check_problem check_problems[] = {
         [PROBLEM_NOT_READY] = { CHECK_TEST_PODS, CHECK_FAILED, CHECK_ON, "the node is not Ready",
@@ -138,4 +142,11 @@ const struct check_problem check_problems[] = {
         [PROBLEM_NO_METRICS] = { CHECK_TEST_DISK, CHECK_SKIPPED, CHECK_ON, "etcd reports no fsync times",
                                  "etcd is down, or does not serve its metrics at health.etcd.endpoint. Run "
                                  "`triarch status` there." },
+        [PROBLEM_POLICY_UNUSABLE] = { CHECK_TEST_POLICY, CHECK_WARNING, CHECK_ON,
+                                      "a denied connection succeeds", NO_CONTROLLER },
+        [PROBLEM_POLICY_IGNORED] = { CHECK_TEST_POLICY, CHECK_FAILED, CHECK_ON,
+                                     "a denied connection succeeds", NO_CONTROLLER },
+        [PROBLEM_POLICY_BLOCKS] = { CHECK_TEST_POLICY, CHECK_FAILED, CHECK_ON, "an allowed connection fails",
+                                    "The controller for NetworkPolicies hangs there, or cannot reach the "
+                                    "API. Read its log, and delete its pod." },
 };

@@ -41,6 +41,9 @@ enum check_problem_id {
         PROBLEM_DISK_TOO_SLOW,
         PROBLEM_DISK_SLOW,
         PROBLEM_NO_METRICS,
+        PROBLEM_POLICY_UNUSABLE,
+        PROBLEM_POLICY_IGNORED,
+        PROBLEM_POLICY_BLOCKS,
 };
 
 enum check_scope {

@@ -1,4 +1,5 @@
 #include "agent/diagnostics/check/run.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/clients/kube_raw.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
@@ -80,6 +81,19 @@ static int find_dns(struct run *run, struct error *e) {
         return r;
 }
 
+static int find_policies(struct run *run, struct error *e) {
+        static const struct kube_query q = {
+                .ref = { "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL },
+                .label = "!triarch.dev/check",
+                .fields = "metadata{namespace} spec{podSelector{matchLabels} ingress{ports{port}}}",
+        };
+        CLEANUP(jread_decref) json_t *policies = NULL;
+        const int r = kube_query_list(run->objects.kube, &q, &policies, e);
+
+        check_read_policies(run->survey, policies);
+        return r;
+}
+
 static int fail_if_stopped(const struct run *run, int r, struct error *e) {
         return *run->options->stop ? error_file(e, -EINTR, NULL, "the check was interrupted") : r;
 }
@@ -131,6 +145,8 @@ static int read_cluster(struct run *run, unsigned seed, struct error *e) {
                 return r;
         check_read_mirror_pods(run->survey, pods);
         choose_default_image(run);
+        if ((r = find_policies(run, e)) < 0)
+                return r;
         return find_dns(run, e);
 }
 
@@ -146,14 +162,17 @@ static int start_server(struct run *run, size_t i, struct error *e) {
                     0)
                 return r;
         snprintf(n->image, sizeof n->image, "%s", check_pause_image(node, run->image));
-        return check_objects_add_pod(&run->objects, i, CHECK_SERVER, e);
+        r = check_objects_add_pod(&run->objects, i, CHECK_SERVER, e);
+        if (r < 0 || run->survey->policies < CHECK_POLICIES_EXPECTED)
+                return r;
+        return check_objects_add_pod(&run->objects, i, CHECK_ISOLATED, e);
 }
 
 /* Tells whether a server pod, or else a probing pod, has this state. */
 static bool any_pod(const struct check_survey *s, bool servers, enum check_pod_state state) {
         for (size_t i = 0; i < s->n_nodes; i++)
                 for (enum check_role role = 0; role < CHECK_ROLES; role++)
-                        if ((role == CHECK_SERVER) == servers && s->nodes[i].pods[role].state == state)
+                        if (check_role_serves(role) == servers && s->nodes[i].pods[role].state == state)
                                 return true;
         return false;
 }

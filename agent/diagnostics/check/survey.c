@@ -3,6 +3,7 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/ports.h"
+#include "agent/state/render/addon.h"
 
 static const struct check_platform platforms[] = {
         { "amd64", "/lib64/ld-linux-x86-64.so.2", "x86_64-linux-gnu", "/lib64" },
@@ -155,6 +156,28 @@ void check_read_mirror_pods(struct check_survey *s, const json_t *pods) {
                 else if (n && (port = read_endpoint(n, api)))
                         n->api_port = port;
         }
+}
+
+/* Policies add up, so an ingress rule of any other that selects a test pod may admit its connection. */
+static bool may_admit_test(const json_t *policy) {
+        const json_t *spec = json_object_get(policy, "spec");
+
+        return !strcmp(json_text(json_object_get(policy, "metadata"), "namespace"), "kube-system") &&
+               json_object_size(json_at(spec, "podSelector", "matchLabels")) == 0 &&
+               json_array_size(json_object_get(spec, "ingress")) > 0;
+}
+
+void check_read_policies(struct check_survey *s, const json_t *policies) {
+        const bool has_controller = !addon_unwanted(s->config, ADDON_POLICIES);
+        const bool has_policies = json_array_size(policies) > 0;
+
+        if (has_controller && has_policies)
+                s->policies = CHECK_POLICIES_REQUIRED;
+        else
+                s->policies = has_controller || has_policies ? CHECK_POLICIES_EXPECTED : CHECK_POLICIES_NONE;
+        for (size_t i = 0; i < json_array_size(policies); i++)
+                if (may_admit_test(json_array_get(policies, i)))
+                        s->policies = CHECK_POLICIES_OVERLAP;
 }
 
 /* A tenant can pull an image of any name onto a node, so only the repository makes one trustworthy. */

@@ -12,11 +12,24 @@ enum { CHECK_NODES = CONFIG_MAX_MEMBERS + CHECK_WORKERS + CHECK_UNREADY_WORKERS 
 enum { CHECK_FAMILIES = 2, CHECK_REASON_SIZE = 600 };
 
 enum check_role {
-        CHECK_SERVER, /* the target of probes, and a backend of the Service */
-        CHECK_CLIENT, /* probes from the pod network */
-        CHECK_HOST,   /* probes from a master's own network */
+        CHECK_SERVER,   /* the target of probes, and a backend of the Service */
+        CHECK_ISOLATED, /* a server that the check's NetworkPolicy selects */
+        CHECK_CLIENT,   /* probes from the pod network */
+        CHECK_HOST,     /* probes from a master's own network */
         CHECK_ROLES,
 };
+static inline bool check_role_serves(enum check_role role) {
+        return role == CHECK_SERVER || role == CHECK_ISOLATED;
+}
+
+/* What the cluster's settings and objects say about NetworkPolicies. */
+enum check_policies {
+        CHECK_POLICIES_NONE,    /* it has neither triarch's controller nor a policy, so they are not tested */
+        CHECK_POLICIES_OVERLAP, /* a policy of the operator may admit the test's connection; not tested */
+        CHECK_POLICIES_EXPECTED, /* it has one of the two */
+        CHECK_POLICIES_REQUIRED, /* it has both */
+};
+
 enum check_pod_state {
         CHECK_POD_ABSENT,
         CHECK_POD_PENDING,
@@ -64,6 +77,7 @@ struct check_survey { /* too large for the stack */
         const struct config *config;
         char name[32]; /* of the Job, the Service and the ServiceAccount */
         struct check_addresses service;
+        enum check_policies policies;
         bool no_dns; /* the add-on is disabled, and the operator has installed no replacement */
         struct check_node nodes[CHECK_NODES];
         size_t n_nodes, cluster_nodes, unready_nodes;
@@ -75,6 +89,8 @@ int check_choose_nodes(struct check_survey *s, const json_t *nodes, const char *
                        struct error *e);
 /* Takes each master's address from the control plane's mirror pods, because it may not be the kubelet's. */
 void check_read_mirror_pods(struct check_survey *s, const json_t *pods);
+/* Sets s->policies from an array of NetworkPolicies. */
+void check_read_policies(struct check_survey *s, const json_t *policies);
 /* Returns `preferred`, or a pause image that the Node reports instead, from the same repository or from
  * registry.k8s.io. A Node lists only its 50 largest images. */
 const char *check_pause_image(const json_t *node, const char *preferred);

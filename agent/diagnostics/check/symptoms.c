@@ -71,9 +71,12 @@ static void judge_pods(struct cursor *c, const struct check_node *n) {
         for (enum check_role role = 0; role < CHECK_ROLES; role++) {
                 const struct check_pod *p = &n->pods[role];
                 /* A server that started after the timeout has no client. */
-                bool serves = role == CHECK_SERVER && p->state == CHECK_POD_RUNNING &&
+                bool serves = check_role_serves(role) && p->state == CHECK_POD_RUNNING &&
                               n->pods[CHECK_CLIENT].state != CHECK_POD_ABSENT;
 
+                /* Both servers usually fail alike. */
+                if (role == CHECK_ISOLATED && p->state == n->pods[CHECK_SERVER].state)
+                        continue;
                 if (!serves && p->state != CHECK_POD_ABSENT && p->state != CHECK_POD_COMPLETED)
                         report(c, by_state[p->state], "%s", p->reason);
         }
@@ -234,6 +237,32 @@ static void judge_fsync(struct cursor *c, const struct check_probe *p) {
                 c->found.slowest_p99_us = r->fsync.p99_us;
 }
 
+/* Where pods cannot connect at all, a failed connection proves nothing about the policy. */
+static bool connects_locally(const struct cursor *c) {
+        const struct check_pod *client = &c->survey->nodes[c->from].pods[CHECK_CLIENT];
+
+        for (size_t i = 0; i < client->n_probes; i++)
+                if (client->probes[i].kind == CHECK_PATH && client->peers[i] == c->from &&
+                    client->probes[i].reading.outcome != CHECK_OK)
+                        return false;
+        return true;
+}
+
+static void judge_allowed(struct cursor *c, const struct check_probe *p) {
+        if (p->reading.outcome > CHECK_OK && connects_locally(c))
+                report(c, PROBLEM_POLICY_BLOCKS, "%s", family_of(p));
+}
+
+static void judge_denied(struct cursor *c, const struct check_probe *p) {
+        const bool required = c->survey->policies == CHECK_POLICIES_REQUIRED;
+
+        if (p->reading.outcome == CHECK_UNTESTED || !connects_locally(c))
+                return;
+        mark_tested(c, CHECK_TEST_POLICY);
+        if (p->reading.outcome == CHECK_OK)
+                report(c, required ? PROBLEM_POLICY_IGNORED : PROBLEM_POLICY_UNUSABLE, "%s", family_of(p));
+}
+
 /* All traffic of a node without its address may fail, and would look like the work of a firewall. */
 static bool is_explained_by_address(const struct cursor *c, const struct check_probe *p) {
         const struct check_node *nodes = c->survey->nodes;
@@ -246,7 +275,7 @@ static void judge_probes(struct cursor *c, const struct check_pod *pod, enum che
         static void (*const judges[CHECK_KINDS])(struct cursor *, const struct check_probe *) = {
                 [CHECK_PATH] = judge_path,   [CHECK_SERVICE] = judge_service, [CHECK_DNS] = judge_dns,
                 [CHECK_API] = judge_api,     [CHECK_TCP] = judge_port,        [CHECK_SESSION] = judge_session,
-                [CHECK_FSYNC] = judge_fsync,
+                [CHECK_FSYNC] = judge_fsync, [CHECK_ALLOWED] = judge_allowed, [CHECK_DENIED] = judge_denied,
         };
 
         for (size_t i = 0; pod->state == CHECK_POD_COMPLETED && i < pod->n_probes; i++)

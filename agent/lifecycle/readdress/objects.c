@@ -193,6 +193,7 @@ static const struct daemon {
 } daemons[] = {
         { "kube-system", "kube-proxy", "k8s-app", "kube-proxy" },
         { "kube-flannel", "kube-flannel-ds", "app", "flannel" },
+        { "kube-system", "kube-network-policies", "app", "kube-network-policies" },
 };
 
 /* Maps the containers' environment, which has the control plane endpoint or NO_PROXY. */
@@ -215,7 +216,7 @@ static int map_daemon(struct mapper *m, const struct daemon *d, struct error *e)
         return changes ? kube_patch(m->kube, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : 0;
 }
 
-/* kube-proxy and flannel read their addresses only at startup. A rolling restart would stall at the first
+/* These pods read their addresses only at startup. A rolling restart would stall at the first
  * worker that has not moved yet. */
 static int delete_pods(struct kube *k, const struct daemon *d, struct error *e) {
         struct kube_ref ref = { "v1", "Pod", d->namespace, NULL };

@@ -9,6 +9,7 @@
 #include "agent/setup/init/pod_network.h"
 #include "agent/setup/preflight/again.h"
 #include "agent/state/members/list.h"
+#include "agent/state/render/addon.h"
 #include "agent/state/render/object_list.h"
 #include "pki/table.h"
 
@@ -160,7 +161,7 @@ static int survey_group(const struct round *x, const struct object_group *g, str
         }
         /* A chart has the same workload, but other names for the rest. */
         ret->expected &= !taken_over;
-        if (!ret->expected || !ret->lacks_workload)
+        if (!ret->expected || !ret->lacks_workload || !strcmp(g->name, ADDON_POLICIES))
                 return 0;
         return (!strcmp(g->name, "coredns") ? find_other_dns : find_other_network)(x->kube, ret, e);
 }

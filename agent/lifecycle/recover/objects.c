@@ -13,6 +13,7 @@
 static const struct kube_ref daemons[] = {
         { "apps/v1", "DaemonSet", "kube-system", "kube-proxy" },
         { "apps/v1", "DaemonSet", "kube-flannel", "kube-flannel-ds" },
+        { "apps/v1", "DaemonSet", "kube-system", "kube-network-policies" },
 };
 
 /* Restarts a DaemonSet like `kubectl rollout restart`, except that a second run changes nothing. */

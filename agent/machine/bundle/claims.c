@@ -198,6 +198,7 @@ bool claims_has_images(const struct bundle *b, const struct config *c) {
         struct error unused;
         bool all = images_list(c, &needed, &unused) == 0;
 
+        images_drop_optional(&needed);
         for (size_t i = 0; all && i < needed.n; i++)
                 all = bundle_has_image(b, needed.items[i]);
         return all;

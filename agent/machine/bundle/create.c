@@ -226,13 +226,29 @@ static int add_given_images(struct assembly *a, const struct str_list *needed, s
         return add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, a->recipe->images, e);
 }
 
+/* A mirror or a file of digests may have only the required images. */
+static void drop_unavailable(const struct assembly *a, const struct config *c, struct str_list *images) {
+        const char *last = images->items[images->n - 1];
+        struct error why = {};
+
+        if (!images_is_optional(last) || download_find_image(&a->download, c, last, &why) == 0)
+                return;
+        progress_print("[bundle] warning: the bundle will lack %s, without which NetworkPolicies have no "
+                       "effect: %s%s%s",
+                       last, why.file, *why.file ? ": " : "", why.message);
+        images_drop_optional(images);
+}
+
 static int add_images(struct assembly *a, const struct config *c, struct error *e) {
         CLEANUP(str_list_done) struct str_list images = { 0 };
         char path[PATH_MAX];
         int r;
 
-        if ((r = images_list(c, &images, e)) < 0 ||
-            (r = etcd_images_add_upgrade(&images, c, a->recipe->etcd, e)) < 0 ||
+        if ((r = images_list(c, &images, e)) < 0)
+                return r;
+        if (!a->recipe->images)
+                drop_unavailable(a, c, &images);
+        if ((r = etcd_images_add_upgrade(&images, c, a->recipe->etcd, e)) < 0 ||
             (r = add_more_images(a->recipe->application ? &a->recipe->application->images : NULL, &images,
                                  e)) < 0)
                 return r;

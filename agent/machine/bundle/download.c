@@ -244,6 +244,18 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
         return 0;
 }
 
+int download_find_image(const struct download *d, const struct config *c, const char *image,
+                        struct error *e) {
+        CLEANUP(str_list_done) struct str_list one = {};
+        CLEANUP(freep) char *text = NULL;
+        const char *source = NULL;
+        const struct image_download x = { .d = d, .config = c, .images = &one, .sources = &source };
+
+        if (str_list_add(&one, image) < 0)
+                return error_memory(e);
+        return locate_image(&x, image, &text, e);
+}
+
 int download_images(const struct download *d, const struct config *c, const struct str_list *images,
                     const char *file, struct error *e) {
         CLEANUP(freep) const char **sources = calloc(images->n, sizeof *sources);

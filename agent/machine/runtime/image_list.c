@@ -37,6 +37,17 @@ int images_list(const struct config *c, struct str_list *ret, struct error *e) {
                          r == -EOPNOTSUPP ? "this version is not supported" : strerror(-r));
 }
 
+bool images_is_optional(const char *image) {
+        return tmpl_tag_in(image, TMPL_TAG_POLICIES) != NULL;
+}
+
+void images_drop_optional(struct str_list *images) {
+        if (images->n == 0 || !images_is_optional(images->items[images->n - 1]))
+                return;
+        images->n--;
+        free(TAKE_PTR(images->items[images->n]));
+}
+
 static const struct str_list *mirrors_of(const struct config *c, const char *host) {
         for (size_t i = 0; i < c->registry_mirrors.n; i++)
                 if (!strcmp(c->registry_mirrors.items[i].registry, host))

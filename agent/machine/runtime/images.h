@@ -11,6 +11,10 @@
 /* Lists the full image names in kubeadm's order, including the sandbox image and the add-ons. The caller
  * must call str_list_done(), also after a failure. */
 int images_list(const struct config *c, struct str_list *ret, struct error *e);
+/* Tests whether a cluster works without this image of the list. `init` and `join` leave it to the kubelet. */
+bool images_is_optional(const char *image);
+/* Removes that image from a result of images_list(), where it is the last. */
+void images_drop_optional(struct str_list *images);
 
 /* Returns the registryMirrors that apply to an image, or NULL. */
 const struct str_list *images_mirrors(const struct config *c, const char *image);

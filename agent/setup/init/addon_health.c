@@ -6,6 +6,7 @@
 #include "agent/base/util/text.h"
 #include "agent/machine/runtime/log_tail.h"
 #include "agent/setup/init/pod_network.h"
+#include "agent/state/render/addon.h"
 #include <errno.h>
 
 enum { START_S = 120, LOG_MAX = 16 << 20, SELECTOR_SIZE = 254 };
@@ -152,8 +153,11 @@ static int append_event(const struct addon_query *q, const struct addon *a, cons
         if (h->state != ADDON_FAILING)
                 return 0;
         r = kube_query_each(q->kube, &events, keep_newest, &newest, NULL, e);
+        const char *message = json_text(newest, "message"); /* a probe's output ends with a line break */
+
         if (newest)
-                snprintf(h->cause + used, sizeof h->cause - used, ": %s", json_text(newest, "message"));
+                snprintf(h->cause + used, sizeof h->cause - used, ": %.*s", (int)strcspn(message, "\n"),
+                         message);
         return r;
 }
 
@@ -385,4 +389,12 @@ int addon_health_read(const struct addon_query *q, struct addon_healths *ret, st
             (r = add_other_networks(q, ret, e)) < 0)
                 return r;
         return add_dns(q, most_urgent(ret, first_network), ret, e);
+}
+
+int addon_health_read_policies(const struct addon_query *q, const json_t *daemon_set,
+                               struct addon_health *ret, struct error *e) {
+        const struct addon a = { "kube-network-policies", "app%3Dkube-network-policies", addon_policies_ref,
+                                 text(daemon_set, "metadata", "uid") };
+
+        return read_workload(q, &a, daemon_set, ret, e);
 }

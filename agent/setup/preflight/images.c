@@ -69,6 +69,7 @@ static int pull_images(struct preflight *p, struct error *e) {
 
         if (r < 0)
                 return r;
+        images_drop_optional(&images);
         if (!(results = calloc(images.n + 1, sizeof *results)))
                 return error_memory(e);
         r = images_pull(&q, &images, results, e);

@@ -5,6 +5,8 @@
 #include "templates/objects.h"
 #include <errno.h>
 
+const struct kube_ref addon_policies_ref = { "apps/v1", "DaemonSet", "kube-system", "kube-network-policies" };
+
 /* The pod network comes last: flannel connects to the control plane endpoint and needs neither of the
  * other add-ons. */
 static const struct addon_part parts[] = {
@@ -17,6 +19,8 @@ static const struct addon_part parts[] = {
         { "flannel", "flannel", KUBE_OURS },
         { "flannel", "flannel-configmap", KUBE_SHARED },
         { "flannel", "flannel-daemonset", KUBE_SHARED },
+        { ADDON_POLICIES, "network-policies", KUBE_OURS },
+        { ADDON_POLICIES, "network-policies-daemonset", KUBE_SHARED },
 };
 
 const struct addon_part *addon_part(const char *addon, size_t i) {
@@ -35,12 +39,15 @@ const char *addon_unwanted(const struct config *c, const char *addon) {
                 return "cni is none";
         if (!strcmp(addon, "flannel") && !c->pod_subnet)
                 return "networking.podSubnet is not set";
+        if (!strcmp(addon, ADDON_POLICIES))
+                return c->network_policies ? addon_unwanted(c, "flannel")
+                                           : "flannel.networkPolicies is not true";
         return NULL;
 }
 
 /* The values computed for the templates. The strings are owned. */
 struct values {
-        char images[4][512];
+        char images[5][512];
         char api_url[CONFIG_HOST_PORT_SIZE + 8], port[8], replicas[12], dns_cache[640];
         char *net_conf, *proxy_config;
 };
@@ -68,9 +75,9 @@ static int add_networks(json_t *conf, const char *subnets) {
 
 /* Builds flannel's net-conf.json. */
 static int make_net_conf(const struct config *c, char **ret) {
-        static const char *const backends[] = {
-                [FLANNEL_VXLAN] = "vxlan", [FLANNEL_HOST_GW] = "host-gw", [FLANNEL_WIREGUARD] = "wireguard"
-        };
+        static const char *const backends[] = { [FLANNEL_VXLAN] = "vxlan",
+                                                [FLANNEL_HOST_GW] = "host-gw",
+                                                [FLANNEL_WIREGUARD] = "wireguard" };
         CLEANUP(jread_decref) json_t *conf = json_object();
         CLEANUP(freep) char *text = NULL;
 
@@ -84,7 +91,8 @@ static int make_net_conf(const struct config *c, char **ret) {
 }
 
 static int find_images(const struct tmpl_values *v, struct values *x, struct error *e) {
-        static const char *const names[] = { "coredns", "kube-proxy", "flannel", "flannel-cni-plugin" };
+        static const char *const names[] = { "coredns", "kube-proxy", "flannel", "flannel-cni-plugin",
+                                             "kube-network-policies" };
         int r;
 
         for (size_t i = 0; i < ARRAY_SIZE(names); i++)
@@ -161,6 +169,7 @@ static int render(const struct addon_source *from, const struct addon_part *part
                 { "proxy_image", x->images[1] },
                 { "flannel_image", x->images[2] },
                 { "flannel_cni_image", x->images[3] },
+                { "policies_image", x->images[4] },
                 { "coredns_replicas", x->replicas },
                 { "api_url", x->api_url },
                 { "endpoint_host", c->endpoint_host },

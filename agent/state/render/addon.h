@@ -1,14 +1,18 @@
-/* The Kubernetes objects of a cluster's add-ons: CoreDNS, kube-proxy and flannel. This module renders
- * templates/objects from a configuration; agent/setup/init/phase_addon.c applies the result. */
+/* The Kubernetes objects of a cluster's add-ons: CoreDNS, kube-proxy, flannel and kube-network-policies. This
+ * module renders templates/objects from a configuration; agent/setup/init/phase_addon.c applies the result.
+ */
 #ifndef AGENT_RENDER_ADDON_H
 #define AGENT_RENDER_ADDON_H
 
 #include "agent/base/clients/kube_apply.h"
 #include "agent/state/render/values.h"
 
+#define ADDON_POLICIES "network-policies"
+extern const struct kube_ref addon_policies_ref; /* its DaemonSet */
+
 /* One template of an add-on: objects that belong together and are applied in the same mode. */
 struct addon_part {
-        const char *addon; /* sub-phase: "coredns", "kube-proxy", "flannel" */
+        const char *addon; /* sub-phase: "coredns", "kube-proxy", "flannel", ADDON_POLICIES */
         const char *name;  /* the template's name */
         /* KUBE_SHARED is for objects that operators customize: drift is kept, with a warning. KUBE_OURS is
          * for RBAC rules and addresses: every run restores them, as kubeadm does. */

@@ -24,6 +24,8 @@ const struct object_group object_groups[] = {
         { "kube-proxy", "addon", "kube-proxy", .effect = "Services may stop working",
           .setting = "proxy.disabled: true" },
         { "flannel", "addon", "flannel", .effect = "pods may lose their network", .setting = "cni: none" },
+        { ADDON_POLICIES, "addon", ADDON_POLICIES, .effect = "NetworkPolicies may have no effect",
+          .setting = "flannel.networkPolicies: false" },
         {},
 };
 

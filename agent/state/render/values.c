@@ -292,6 +292,7 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .resolv_conf = resolver_for_kubelet(ctx),
                 .flannel_image_repository =
                         addon_unwanted(c, "flannel") ? NULL : config_flannel_repository(c),
+                .network_policies = !addon_unwanted(c, ADDON_POLICIES),
                 .dns_image_repository = c->dns_image_repository,
                 .dns_image_tag = c->dns_image_tag,
                 .tags = config_tags(c),

@@ -8,7 +8,9 @@
 
 static void print_image(FILE *f, const char *name) {
         const struct tmpl_values v = { .kubernetes_version = TMPL_DEFAULT_VERSION,
-                                       .flannel_image_repository = "r" };
+                                       .flannel_image_repository = "r",
+                                       .image_repository = "r",
+                                       .network_policies = true };
         char image[128];
 
         assert_int_equal(tmpl_image_named(&v, name, image, sizeof image), 0);
@@ -23,6 +25,7 @@ static void print_defaults(FILE *f) {
         fputs("| CNI plugins | " BUNDLE_CNI_VERSION " |\n", f);
         print_image(f, "flannel");
         print_image(f, "flannel-cni-plugin");
+        print_image(f, "kube-network-policies");
 }
 
 static void print_releases(FILE *f) {

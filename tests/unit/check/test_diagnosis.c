@@ -70,12 +70,15 @@ static void measure_healthy(void) {
         for (struct check_node *n = survey.nodes; n < survey.nodes + survey.n_nodes && n->ready; n++) {
                 n->pods[CHECK_SERVER].state = CHECK_POD_RUNNING;
                 n->pods[CHECK_SERVER].ips = (struct check_addresses){ { "10.244.0.2", "fd00::2" }, 2 };
+                if (survey.policies >= CHECK_POLICIES_EXPECTED)
+                        n->pods[CHECK_ISOLATED] = n->pods[CHECK_SERVER];
                 n->logs = CHECK_OK;
         }
         check_plan(&survey);
         for (enum check_kind kind = 0; kind < CHECK_KINDS; kind++)
                 set(kind, ANY, ANY, READ(CHECK_OK));
         set(CHECK_PATH, ANY, ANY, READ(CHECK_OK, .path = { 1450, 1450, 1450 }));
+        set(CHECK_DENIED, ANY, ANY, READ(CHECK_TIMEOUT));
         set(CHECK_DNS, ANY, ANY, READ(CHECK_OK, .detail = "fd00:96::7"));
         set(CHECK_FSYNC, ANY, ANY, READ(CHECK_OK, .fsync = { 900, 4000, 0 }));
 }
@@ -106,16 +109,16 @@ static void expect_finding(enum check_test test, const char *start, const char *
 static void test_only_measured_tests_pass(void **state) {
         (void)state;
         healthy(3, 4);
-        expect(CHECK_PASSED, "ppppppppp");
+        expect(CHECK_PASSED, "ppppppppps");
         for (enum check_kind kind = 0; kind < CHECK_KINDS; kind++)
                 set(kind, ANY, ANY, READ(CHECK_UNTESTED));
-        expect(CHECK_SKIPPED, "pssssspss");
+        expect(CHECK_SKIPPED, "pssssspsss");
         healthy(0, 0);
-        expect(CHECK_SKIPPED, "sssssssss");
+        expect(CHECK_SKIPPED, "ssssssssss");
         healthy(1, 1);
-        expect(CHECK_PASSED, "psspppppp");
+        expect(CHECK_PASSED, "psspppppps");
         set(CHECK_PATH, ANY, ANY, READ(CHECK_TIMEOUT));
-        expect(CHECK_FAILED, "pfspppppp");
+        expect(CHECK_FAILED, "pfspppppps");
 }
 
 static void test_blocked_network(void **state) {
@@ -123,13 +126,13 @@ static void test_blocked_network(void **state) {
         healthy(3, 4);
         set_paths_of(2, READ(CHECK_TIMEOUT, .path = { 1450, 0, 1450 }));
         set(CHECK_DNS, CHECK_NODE(2), ANY, READ(CHECK_TIMEOUT));
-        expect(CHECK_FAILED, "pfspfpppp");
+        expect(CHECK_FAILED, "pfspfpppps");
         expect_finding(CHECK_TEST_NETWORK, "between n2 and n0, n1, n3: ", "UDP port 8472");
         assert_int_equal(diagnosis.tests[CHECK_TEST_NETWORK].n_findings, CHECK_FAMILIES);
         expect_finding(CHECK_TEST_DNS, "on n2: ", "Fix that first");
         for (size_t i = 0; i < 4; i++)
                 set_paths_of(i, READ(CHECK_TIMEOUT, .path = { 1450, 1450, 1450 }));
-        expect(CHECK_FAILED, "pfppfpppp");
+        expect(CHECK_FAILED, "pfppfpppps");
         expect_finding(CHECK_TEST_NETWORK, "between n0, n1, n2, n3: pings work", "checksum offload");
 }
 
@@ -141,7 +144,7 @@ static void test_changed_address_blames_no_firewall(void **state) {
         set(CHECK_SERVICE, ANY, ANY, READ(CHECK_TIMEOUT));
         survey.nodes[3].logs = CHECK_TIMEOUT;
         survey.nodes[3].address_unused = true;
-        expect(CHECK_FAILED, "psssssfpp");
+        expect(CHECK_FAILED, "psssssfpps");
         expect_finding(CHECK_TEST_LOGS, "on n3: no host has the node IP (192.0.2.4)",
                        "address has probably changed");
         for (enum check_test test = 0; test < CHECK_TESTS; test++)
@@ -152,15 +155,15 @@ static void test_mtu(void **state) {
         (void)state;
         healthy(3, 4);
         set_paths_of(3, READ(CHECK_OK, .path = { 1450, 1350, 1450 }));
-        expect(CHECK_FAILED, "ppfpppppp");
+        expect(CHECK_FAILED, "ppfpppppps");
         expect_finding(CHECK_TEST_MTU,
                        "between n3 and n0, n1, n2: full-size packets are lost (the pods' MTU is 1450, but "
                        "only 1350 ",
                        "MTU");
         set_paths_of(3, READ(CHECK_OK, .path = { 1450, 1350, 1350 }));
-        expect(CHECK_WARNING, "ppwpppppp");
+        expect(CHECK_WARNING, "ppwpppppps");
         set_paths_of(3, READ(CHECK_OK, .path = { 1450, 0, 1450 }));
-        expect(CHECK_SKIPPED, "ppspppppp");
+        expect(CHECK_SKIPPED, "ppspppppps");
 }
 
 static void test_other_faults(void **state) {
@@ -171,7 +174,7 @@ static void test_other_faults(void **state) {
         set(CHECK_FSYNC, CHECK_NODE(2), ANY, READ(CHECK_OK, .fsync = { 900, 4000, 250000 }));
         survey.nodes[0].logs = CHECK_ERROR;
         snprintf(survey.nodes[0].logs_error, CHECK_REASON_SIZE, "tls: \033[2J");
-        expect(CHECK_FAILED, "ppppfpfff");
+        expect(CHECK_FAILED, "ppppfpfffs");
         expect_finding(CHECK_TEST_PORTS,
                        "on n3 from n0, n1, n2: a port is blocked (kubelet, TCP port 10250 of 192.0.2.4",
                        "firewall");
@@ -203,9 +206,9 @@ static void test_master_without_default_route(void **state) {
         while (p->kind != CHECK_SERVICE)
                 p++;
         p->reading = READ(CHECK_UNREACHABLE);
-        expect(CHECK_WARNING, "pppwppppp");
+        expect(CHECK_WARNING, "pppwppppps");
         p->reading = READ(CHECK_TIMEOUT, .repeated = { 4, 2 });
-        expect(CHECK_FAILED, "pppfppppp");
+        expect(CHECK_FAILED, "pppfppppps");
         expect_finding(CHECK_TEST_SERVICE, "on n0: the host cannot connect", "checksum offload");
 }
 
@@ -215,11 +218,56 @@ static void test_worker_without_triarch(void **state) {
         survey.nodes[3].pods[CHECK_SERVER].state = CHECK_POD_NO_PROGRAM;
         survey.nodes[3].pods[CHECK_CLIENT].state = CHECK_POD_ABSENT;
         set(CHECK_PATH, ~CHECK_NODE(3), CHECK_NODE(3), READ(CHECK_REFUSED, .path = { 1450, 1450, 1450 }));
-        expect(CHECK_SKIPPED, "sppsssppp");
+        expect(CHECK_SKIPPED, "sppsssppps");
         set(CHECK_PATH, ~CHECK_NODE(3), CHECK_NODE(3), READ(CHECK_REFUSED));
-        expect(CHECK_SKIPPED, "ssssssppp");
+        expect(CHECK_SKIPPED, "ssssssppps");
         set(CHECK_PATH, ~CHECK_NODE(3), CHECK_NODE(3), READ(CHECK_TIMEOUT));
-        expect(CHECK_FAILED, "sfssssppp");
+        expect(CHECK_FAILED, "sfssssppps");
+}
+
+static void with_policies(int nodes, bool has_controller, const char *text) {
+        CLEANUP(jread_decref) json_t *policies = jread_parse(text, strlen(text));
+
+        assert_int_equal(choose(nodes < CONFIG_MAX_MEMBERS ? 3 : CONFIG_MAX_MEMBERS, nodes, nodes, NULL, 1),
+                         0);
+        config->network_policies = has_controller;
+        check_read_policies(&survey, policies);
+        config->network_policies = false;
+        measure_healthy();
+}
+
+static void test_network_policies(void **state) {
+        static const char deny[] = "[{\"metadata\": {\"namespace\": \"kube-system\"}, \"spec\": {}}]";
+        static const char admit[] =
+                "[{\"metadata\": {\"namespace\": \"kube-system\"}, \"spec\": {\"ingress\": [{}]}}]";
+
+        (void)state;
+        with_policies(4, true, deny);
+        expect(CHECK_PASSED, "pppppppppp");
+        set(CHECK_DENIED, CHECK_NODE(3), ANY, READ(CHECK_OK));
+        expect(CHECK_FAILED, "pppppppppf");
+        expect_finding(CHECK_TEST_POLICY, "on n3: a denied connection succeeds", "nft_queue");
+        set(CHECK_DENIED, CHECK_NODE(3), ANY, READ(CHECK_UNTESTED)); /* an older release */
+        expect(CHECK_SKIPPED, "ppppppppps");
+        set(CHECK_ALLOWED, CHECK_NODE(2), ANY, READ(CHECK_TIMEOUT));
+        expect(CHECK_FAILED, "pppppppppf");
+        expect_finding(CHECK_TEST_POLICY, "on n2: an allowed connection fails", "hangs");
+
+        /* A broken pod network is not enforcement. */
+        with_policies(4, true, deny);
+        set(CHECK_PATH, CHECK_NODE(1), CHECK_NODE(1), READ(CHECK_TIMEOUT));
+        expect(CHECK_FAILED, "pfppppppps");
+
+        /* It is only a warning if no policy depends on the controller, or if triarch has installed none. */
+        for (int has_controller = 0; has_controller < 2; has_controller++) {
+                with_policies(4, has_controller, has_controller ? "[]" : deny);
+                set(CHECK_DENIED, ANY, ANY, READ(CHECK_OK));
+                expect(CHECK_WARNING, "pppppppppw");
+        }
+        with_policies(4, false, "[]");
+        expect(CHECK_PASSED, "ppppppppps");
+        with_policies(4, true, admit);
+        expect(CHECK_PASSED, "ppppppppps");
 }
 
 static void test_sample(void **state) {
@@ -235,7 +283,7 @@ static void test_sample(void **state) {
         for (size_t i = 0; i < 40; i++)
                 assert_true(chosen[i]);
         measure_healthy();
-        expect(CHECK_FAILED, "fsssssspp");
+        expect(CHECK_FAILED, "fsssssspps");
         assert_non_null(strstr(diagnosis.tests[CHECK_TEST_PODS].findings->message, "60 of 100 nodes"));
         assert_int_equal(choose(3, 40, 100, "n7, n0,n7", 0), 0);
         assert_int_equal(survey.n_nodes, 4);
@@ -251,7 +299,7 @@ static void test_sample(void **state) {
 
 static void test_largest_message_fits(void **state) {
         (void)state;
-        healthy(CONFIG_MAX_MEMBERS, 100);
+        with_policies(100, true, "[]");
         set(CHECK_PATH, ANY, ANY,
             READ(CHECK_ERROR, .path = { 65535, 65535, 65535 }, .detail = "wrong reply"));
         for (enum check_role role = CHECK_CLIENT; role < CHECK_ROLES; role++) {
@@ -355,6 +403,7 @@ int main(void) {
                 cmocka_unit_test(test_largest_message_fits),
                 cmocka_unit_test(test_pod_states),
                 cmocka_unit_test(test_only_a_trusted_pause_image_replaces_the_default),
+                cmocka_unit_test(test_network_policies),
                 cmocka_unit_test(test_advertised_address),
                 cmocka_unit_test(test_fsync_histogram),
         };

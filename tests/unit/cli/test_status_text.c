@@ -254,6 +254,14 @@ static void test_findings_reach_the_summary(void **state) {
         expect_summary("{}",
                        WITH(addons, .v[0] = { .health.name = "flannel", .ignored_policies = 2 }, .n = 1),
                        "NetworkPolicies are not enforced", "2 NetworkPolicies have no effect");
+        expect_summary("{}",
+                       WITH(addons,
+                            .v[0] = { .health.name = "flannel",
+                                      .ignored_policies = 1,
+                                      .policies_cause = "no image" },
+                            .n = 1),
+                       "NetworkPolicies are not enforced",
+                       "kube-network-policies does not work there: no image");
 }
 
 static void test_problems_reach_the_summary(void **state) {

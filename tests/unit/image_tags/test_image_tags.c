@@ -12,7 +12,7 @@
 #define CLUSTER                                                                                              \
         "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\ncontrolPlaneEndpoint: "             \
         "api.example\nkubernetesVersion: v1.33.4\n"
-#define TAGS     "minor=33 patch=4 etcd=3.5.1-0 coredns=v1.0.2 pause=3.3 flannel=v0.0.4 flannel-cni-plugin=v0.0.5"
+#define TAGS "minor=33 patch=4 etcd=3.5.1-0 coredns=v1.0.2 pause=3.3 flannel=v0.0.4 flannel-cni-plugin=v0.0.5"
 #define RECORDED CLUSTER CONFIG_TAGS_MARK TAGS "\n"
 
 static struct config *parse(const char *text) {
@@ -35,8 +35,11 @@ static void assert_image(const struct config *c, enum tmpl_tag i, const char *ta
 }
 
 static void assert_images(const struct config *c, struct tmpl_tags tags) {
+        struct config with_all = *c; /* a shallow copy */
+
+        with_all.network_policies = true;
         for (enum tmpl_tag i = 0; i < TMPL_TAGS; i++)
-                assert_image(c, i, tags.of[i]);
+                assert_image(&with_all, i, tags.of[i]);
 }
 
 static void test_syntax(void **state) {
@@ -49,6 +52,10 @@ static void test_syntax(void **state) {
         (void)state;
         assert_true(tmpl_tags_parse("later=1 " TAGS "\r\n", &tags));
         assert_string_equal(tmpl_tags_format(&tags, text), TAGS);
+        assert_string_equal(tags.of[TMPL_TAG_POLICIES], "v1.2.0");
+        assert_true(tmpl_tags_parse(TAGS " kube-network-policies=v9", &tags));
+        assert_string_equal(tmpl_tags_format(&tags, text), TAGS " kube-network-policies=v9");
+        assert_false(tmpl_tags_parse(TAGS " kube-network-policies=", &tags));
         for (size_t i = 0; i < ARRAY_SIZE(invalid); i++)
                 assert_false(tmpl_tags_parse(invalid[i], &tags));
 }

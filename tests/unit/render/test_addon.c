@@ -62,7 +62,7 @@ static char *render(struct fixture *f, const char *addon, const char *name) {
         return render_here(f, addon, name, "/opt/cni/bin");
 }
 
-static const char *const addons[] = { "coredns", "kube-proxy", "flannel" };
+static const char *const addons[] = { "coredns", "kube-proxy", "flannel", ADDON_POLICIES };
 
 static char *read_golden(const char *path, const char *text) {
         char *golden = NULL;
@@ -84,6 +84,7 @@ static void test_objects_as_they_were(void **state) {
         struct fixture f = begin(*state, "10.244.0.0/16");
         const struct addon_part *part;
 
+        f.c->network_policies = true;
         for (size_t a = 0; a < ARRAY_SIZE(addons); a++)
                 for (size_t i = 0; (part = addon_part(addons[a], i)); i++) {
                         CLEANUP(freep) char *text = render(&f, addons[a], part->name), *golden = NULL;
@@ -239,6 +240,9 @@ static void test_images(void **state) {
         expect(&f, "flannel", "flannel-daemonset", "image: mirror.example:5000/k8s/flannel:v", true);
         expect(&f, "flannel", "flannel-daemonset", "image: mirror.example:5000/k8s/flannel-cni-plugin:v",
                true);
+        f.c->network_policies = true;
+        expect(&f, ADDON_POLICIES, "network-policies-daemonset",
+               "image: mirror.example:5000/k8s/kube-network-policies:v", true);
         set(&f.c->flannel_image_repository, "other.example/net");
         expect(&f, "flannel", "flannel-daemonset", "image: other.example/net/flannel:v", true);
         done(&f);

@@ -239,7 +239,7 @@ static void check_skew(const struct node_info *n, const struct config *from, con
 static bool drops_vip(const struct config *from, const struct config *to) {
         const struct vip_config *old = config_vip(from), *new = config_vip(to);
 
-        for (size_t i = 0; old && new &&i < old->n_addresses; i++)
+        for (size_t i = 0; old && new && i < old->n_addresses; i++)
                 if (!config_is_vip(new, &old->addresses[i].ip))
                         return true;
         return false;
@@ -331,7 +331,8 @@ static void warn_worker_images(const struct config *from, const struct config *t
         (void)images_list(to, &images, &unused);
         for (size_t i = 0; i < images.n; i++)
                 if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:") ||
-                    (strstr(images.items[i], "/flannel") && !str_list_has(&present, images.items[i])))
+                    ((strstr(images.items[i], "/flannel") || images_is_optional(images.items[i])) &&
+                     !str_list_has(&present, images.items[i])))
                         finding_add(findings, FINDING_WARNING,
                                     "the workers will need image %s. If they cannot reach a registry, first "
                                     "run `triarch config images load FILE` on each",

@@ -2,6 +2,7 @@
 #include "agent/base/common/diff.h"
 #include "agent/failover/dns/move.h"
 #include "agent/machine/runtime/containerd_config.h"
+#include "agent/setup/init/policy_controller.h"
 #include "agent/state/render/addon.h"
 #include "agent/state/render/proxy_config.h"
 #include <errno.h>
@@ -335,9 +336,27 @@ static int make(const struct run *x, struct error *e) {
         return 0;
 }
 
+/* Unlike the other add-ons, no pod needs the policy controller. It removes its rules when it stops. */
+static int remove_policies(const struct run *x, struct error *e) {
+        CLEANUP(jread_decref) json_t *live = NULL;
+        int r = kube_get(x->kube, &addon_policies_ref, &live, e);
+
+        if (r < 0 || !policy_controller_is_ours(live))
+                return r == -ENOENT ? 0 : r;
+        if (x->shown) {
+                fputs("kube-network-policies will be deleted, so flannel will ignore NetworkPolicies\n",
+                      x->shown);
+                return 0;
+        }
+        r = kube_delete(x->kube, &addon_policies_ref, e);
+        return r == -ENOENT ? 0 : r;
+}
+
 int addons_change(struct kube *k, const struct config *from, const struct config *to, FILE *shown,
                   json_t *findings, struct error *e) {
-        static const char *const addons[ADDONS] = { "coredns", "kube-proxy", "flannel" };
+        /* The last is not an enum addon, because no rollout waits for it: a node may lack its kernel module.
+         */
+        static const char *const addons[ADDONS + 1] = { "coredns", "kube-proxy", "flannel", ADDON_POLICIES };
         const struct phase_ctx old = { .config = from, .root = "" }, new = { .config = to, .root = "" };
         CLEANUP(render_values_freep) struct render_values *a = NULL, *b = NULL;
         char cni[PATH_MAX];
@@ -346,7 +365,7 @@ int addons_change(struct kube *k, const struct config *from, const struct config
         if ((r = render_values_new(&old, &a, e)) < 0 || (r = render_values_new(&new, &b, e)) < 0)
                 return r;
         runtime_cni_bin_dir(&new, cni);
-        for (enum addon i = 0; i < ADDONS && r >= 0; i++) {
+        for (size_t i = 0; i < ARRAY_SIZE(addons) && r >= 0; i++) {
                 CLEANUP(jread_decref) json_t *writes = json_array();
                 const char *unwanted = addon_unwanted(to, addons[i]);
                 struct run x = { .kube = k,
@@ -361,12 +380,14 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                         r = unwanted ? 0 : make(&x, e);
                 else if (!unwanted)
                         r = change(&x, e);
+                else if (i == ADDONS && !to->network_policies)
+                        r = remove_policies(&x, e);
                 else
                         finding_add(findings, FINDING_WARNING,
                                     "%s is not deleted although %s, because pods may still need it. Delete "
                                     "it once its replacement is running",
                                     addons[i], unwanted);
-                if (!unwanted && r == CHANGE_UPDATED)
+                if (!unwanted && r == CHANGE_UPDATED && i < ADDONS)
                         changed |= (int)ADDON_BIT(i);
         }
         return r < 0 ? r : changed;

@@ -1,6 +1,7 @@
 /* The detection of blocking chains, with real rules in a new network namespace for each case. */
 #include "agent/machine/host/parts.h"
 #include "tests/unit/tmpdir.h"
+#include "tests/unit/two_hosts.h"
 #include <sched.h>
 
 struct example {
@@ -13,10 +14,10 @@ static void check(const char *program, const struct example *x) {
 
         snprintf(command, sizeof command, "%s %s >/dev/null 2>&1", program,
                  strcmp(program, "nft") ? "-S" : "list tables");
-        if (unshare(CLONE_NEWNET) < 0 || system(command) != 0)
+        if (unshare(CLONE_NEWNET) < 0 || !HOST_RUN("sh", "-c", command))
                 skip();
         snprintf(command, sizeof command, "set -e; t=%s; %s", program, x->script);
-        assert_int_equal(system(command), 0);
+        assert_true(HOST_RUN("sh", "-c", command));
         if (host_dropping_chains(false, chains, 4) != x->input ||
             host_dropping_chains(true, chains, 4) != x->forward)
                 fail_msg("wrong result for: %s", command);

@@ -2,7 +2,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
-#include <ctype.h>
+#include "agent/base/util/unit_name.h"
 #include <libgen.h>
 #include <mntent.h>
 
@@ -54,28 +54,6 @@ static void search_table(const char *root, const char *table, bool mounted, cons
         endmntent(f);
 }
 
-static bool is_plain(const char *path, const char *at) {
-        return isalnum((unsigned char)*at) || *at == ':' || *at == '_' || (*at == '.' && at > path + 1);
-}
-
-bool disk_unit_name(const char *mount_point, char out[DISK_UNIT_SIZE]) {
-        const size_t room = DISK_UNIT_SIZE - sizeof ".mount";
-        size_t n = 0;
-
-        for (const char *at = mount_point + 1; *at && n <= room; at++) {
-                if (*at == '/')
-                        out[n++] = '-';
-                else if (is_plain(mount_point, at))
-                        out[n++] = *at;
-                else
-                        n += (size_t)snprintf(out + n, DISK_UNIT_SIZE - n, "\\x%02x", (unsigned char)*at);
-        }
-        if (n > room)
-                return false;
-        memcpy(out + n, ".mount", sizeof ".mount");
-        return true;
-}
-
 /* Only systemd knows the units of packages and generators. A mount unit is named after its mount point. */
 static void search_units(const char *dir, struct disk *best) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
@@ -85,9 +63,9 @@ static void search_units(const char *dir, struct disk *best) {
                 return;
         snprintf(path, sizeof path, "%s", dir);
         for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
-                char unit[DISK_UNIT_SIZE], state[32], device[sizeof best->device];
+                char unit[UNIT_NAME_SIZE], state[32], device[sizeof best->device];
 
-                if (!disk_unit_name(path, unit) || unit_state(b, unit, state, NULL) < 0)
+                if (unit_name_of_path(path, ".mount", unit) < 0 || unit_state(b, unit, state, NULL) < 0)
                         continue;
                 if (!strcmp(state, "not-found") || !strcmp(state, "active"))
                         continue;

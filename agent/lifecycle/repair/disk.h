@@ -10,9 +10,4 @@ struct disk {
  * root, it asks systemd for the mount units, and blocks. */
 struct disk disk_of(const char *root, const char *dir);
 
-/* Writes the name of the mount unit for an absolute, normalized path other than "/", escaped as in
- * systemd.unit(5). Returns false if the name is too long for a unit. */
-enum { DISK_UNIT_SIZE = 256 };
-bool disk_unit_name(const char *mount_point, char out[DISK_UNIT_SIZE]);
-
 #endif

@@ -43,9 +43,6 @@ bool host_needs_bridge_filter(const struct config *c);
 
 /* --- pure parts, for tests ------------------------------------------------------------------ */
 
-/* Derives the systemd unit name of a swap area from its path: "/dev/sda2" gives "dev-sda2.swap". May
- * return -ENAMETOOLONG. */
-int host_swap_unit(const char *path, char out[256]);
 /* Finds the i-th swap entry in fstab, and gives its line number and device path ("UUID=x" becomes
  * "/dev/disk/by-uuid/x"). Returns false past the last entry. */
 bool host_fstab_swap(const char *fstab, size_t i, unsigned *ret_line, char path[256]);

@@ -2,40 +2,17 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
+#include "agent/base/util/unit_name.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/host/verify.h"
 #include "templates/words.h"
-#include <ctype.h>
 #include <errno.h>
 #include <sys/swap.h>
 
 #define ZRAM_CONFIG "/systemd/zram-generator.conf"
 #define UNITS       "/etc/systemd/system/"
-
-/* Escapes the path as described in systemd.unit(5). */
-int host_swap_unit(const char *path, char out[256]) {
-        size_t n = 0;
-
-        path += strspn(path, "/");
-        for (const char *s = path; *s; s++) {
-                bool plain = isalnum((unsigned char)*s) || *s == ':' || *s == '_' || (*s == '.' && s > path);
-
-                if (n + 10 >= 256)
-                        return -ENAMETOOLONG;
-                if (*s == '/')
-                        out[n++] = '-';
-                else if (plain)
-                        out[n++] = *s;
-                else
-                        n += (size_t)snprintf(out + n, 5, "\\x%02x", (unsigned char)*s);
-                while (*s == '/' && s[1] == '/')
-                        s++;
-        }
-        snprintf(out + n, 256 - n, ".swap");
-        return 0;
-}
 
 /* Decodes the octal escapes of fstab(5) and /proc/swaps, such as \040 for a space, in place. */
 static void unescape(char *path) {
@@ -104,8 +81,8 @@ bool host_fstab_swap(const char *fstab, size_t i, unsigned *ret_line, char path[
 /* Masks the swap unit. The mask is triarch's own file and removing it undoes the change, so /etc/fstab is
  * never edited. */
 static int mask(struct phase_ctx *ctx, const char *path, const char *where, struct error *e) {
-        char unit[256], link[PATH_MAX];
-        int r = host_swap_unit(path, unit);
+        char unit[UNIT_NAME_SIZE], link[PATH_MAX];
+        int r = unit_name_of_path(path, ".swap", unit);
 
         if (r < 0)
                 return error_set(e, EXIT_FAILED, "the path of the swap area %s is too long", path), r;
@@ -373,12 +350,12 @@ static bool is_masked(const char *root, const char *unit) {
 static void verify_masks(const char *root, const char *file, bool (*device)(const char *line, char path[256]),
                          struct node_findings *out) {
         CLEANUP(freep) char *text = root_read(root, file);
-        char path[256], unit[256];
+        char path[256], unit[UNIT_NAME_SIZE];
         unsigned number = 1;
 
         for (char *rest = text, *line; (line = strsep(&rest, "\n")); number++) {
-                if (!device(line, path) || host_swap_unit(path, unit) < 0 || is_masked(root, unit) ||
-                    is_masked(root, "swap.target"))
+                if (!device(line, path) || unit_name_of_path(path, ".swap", unit) < 0 ||
+                    is_masked(root, unit) || is_masked(root, "swap.target"))
                         continue;
                 node_findings_add(out, "%s:%u " EFFECT, file, number);
                 if (!is_in_use(root))

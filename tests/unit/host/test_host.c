@@ -1,5 +1,6 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/unit_name.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/sysctl_files.h"
@@ -22,12 +23,12 @@ static void test_swap_units(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(pairs); i++) {
-                assert_int_equal(host_swap_unit(pairs[i][0], out), 0);
+                assert_int_equal(unit_name_of_path(pairs[i][0], ".swap", out), 0);
                 assert_string_equal(out, pairs[i][1]);
         }
         memset(path, 'x', sizeof path - 1);
         path[sizeof path - 1] = '\0';
-        assert_int_equal(host_swap_unit(path, out), -ENAMETOOLONG);
+        assert_int_equal(unit_name_of_path(path, ".swap", out), -ENAMETOOLONG);
 }
 
 static void test_swap_in_fstab(void **state) {

@@ -2,6 +2,7 @@
 #include "tests/unit/tree_file.h"
 #include "tests/unit/unit_states.h"
 
+#include "agent/base/util/unit_name.h"
 #include "agent/lifecycle/repair/disk.h"
 
 static void expect(const char *root, const char *dir, const char *device, bool unmounted) {
@@ -42,15 +43,15 @@ static void test_systemd_knows_the_mount_units(void **state) {
 
 /* As `systemd-escape --path --suffix=mount` prints them. */
 static void test_unit_names(void **state) {
-        char name[DISK_UNIT_SIZE], path[PATH_MAX] = "/";
+        char name[UNIT_NAME_SIZE], path[PATH_MAX] = "/";
 
         (void)state;
-        assert_true(disk_unit_name("/.a b/.c_d:e-\xc3\xa9", name));
+        assert_int_equal(unit_name_of_path("/.a b/.c_d:e-\xc3\xa9", ".mount", name), 0);
         assert_string_equal(name, "\\x2ea\\x20b-.c_d:e\\x2d\\xc3\\xa9.mount");
-        memset(path + 1, 'a', DISK_UNIT_SIZE - sizeof ".mount");
-        assert_true(disk_unit_name(path, name));
-        memset(path + strlen(path), '-', DISK_UNIT_SIZE);
-        assert_false(disk_unit_name(path, name));
+        memset(path + 1, 'a', UNIT_NAME_SIZE - sizeof ".mount");
+        assert_int_equal(unit_name_of_path(path, ".mount", name), 0);
+        memset(path + strlen(path), '-', UNIT_NAME_SIZE);
+        assert_int_equal(unit_name_of_path(path, ".mount", name), -ENAMETOOLONG);
 }
 
 int main(void) {

@@ -3,35 +3,25 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/tcp_table.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/config/fields.h"
 #include "agent/machine/runtime/pod_reason.h"
 #include "agent/setup/enroll/client.h"
 #include <dirent.h>
 #include <inttypes.h>
-#include <netinet/tcp.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
 enum { PROBE_MS = 2000, MIB = 1 << 20, WAL_BYTES = 64 * MIB /* preallocated by etcd */ };
 
-static bool has_peer_connection(const char *table) {
-        FILE *f = fopen(table, "re");
-        unsigned port, state;
-        bool found = false;
-        char line[256];
-
-        if (!f)
-                return false;
-        while (!found && fgets(line, sizeof line, f))
-                found = sscanf(line, "%*s %*[0-9A-F]:%x %*s %x", &port, &state) == 2 &&
-                        port == PORT_ETCD_MEMBERS && state == TCP_ESTABLISHED;
-        fclose(f);
-        return found;
-}
-
 bool learner_has_peers(void) {
-        return has_peer_connection("/proc/net/tcp") || has_peer_connection("/proc/net/tcp6");
+        CLEANUP(tcp_table_done) struct tcp_table table = { 0 };
+
+        for (struct tcp_socket s; tcp_table_next(&table, &s);)
+                if (s.established && s.local_port == PORT_ETCD_MEMBERS)
+                        return true;
+        return false;
 }
 
 static void probe_disk(const char *root, struct learner_facts *f) {

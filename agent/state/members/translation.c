@@ -1,4 +1,5 @@
 #include "agent/state/members/translation.h"
+#include "agent/base/common/tcp_table.h"
 #include "agent/base/util/file.h"
 #include "agent/state/render/static_pod.h"
 #include <errno.h>
@@ -34,19 +35,13 @@ struct vrrp_ip translation_private_ip(const struct config *c, const struct vrrp_
         return (struct vrrp_ip){ 0 };
 }
 
-/* Searches a table of the kernel for a socket with these ports. */
-static bool table_has(const char *table, uint16_t local_port, uint16_t remote_port) {
-        char line[256], local[5], remote[5];
-        FILE *f = fopen(table, "re");
-        bool found = false;
+static bool has_socket(uint16_t local_port, uint16_t remote_port) {
+        CLEANUP(tcp_table_done) struct tcp_table table = { 0 };
 
-        if (!f)
-                return false;
-        while (!found && fgets(line, sizeof line, f))
-                found = sscanf(line, "%*[^:]: %*[^:]:%4s %*[^:]:%4s", local, remote) == 2 &&
-                        strtoul(local, NULL, 16) == local_port && strtoul(remote, NULL, 16) == remote_port;
-        fclose(f);
-        return found;
+        for (struct tcp_socket s; tcp_table_next(&table, &s);)
+                if (s.local_port == local_port && s.remote_port == remote_port)
+                        return true;
+        return false;
 }
 
 /* Returns the source port of the connection, or 0 if it has failed. */
@@ -70,10 +65,8 @@ bool translation_leads_here(const struct vrrp_ip *ip, const uint16_t *ports, siz
                 CLEANUP(closep) int fd = socket(ip->family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
                 const uint16_t source = fd >= 0 ? connect_to(fd, ip, ports[i]) : 0;
 
-                if (source == 0)
-                        continue;
-                return table_has("/proc/self/net/tcp6", ports[i], source) ||
-                       table_has("/proc/self/net/tcp", ports[i], source);
+                if (source != 0)
+                        return has_socket(ports[i], source);
         }
         return false;
 }

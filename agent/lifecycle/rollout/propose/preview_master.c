@@ -1,4 +1,5 @@
 /* The checks for conditions on this master that block a change, other than drift in its files. */
+#include "agent/base/common/tcp_table.h"
 #include "agent/base/config/image_tags.h"
 #include "agent/lifecycle/node/package.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
@@ -10,7 +11,7 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-enum { WHY = 320, TCP_ESTABLISHED_STATE = 1, CLIENTS = 8 };
+enum { WHY = 320, CLIENTS = 8 };
 
 static int ask_runtime(const struct config *c, struct cri_version *ret, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -216,37 +217,17 @@ void preview_check_upgrade(const struct transition *t) {
 
 /* ---- the plan ---- */
 
-/* Parses an address from /proc/net/tcp or tcp6, which consists of 32-bit words in host byte order. */
-static bool parse_address(const char *hex, struct vrrp_ip *ret) {
-        size_t words = strlen(hex) / 8;
-        uint32_t v[4] = { 0 };
-
-        for (size_t i = 0; i < words && i < 4; i++)
-                if (sscanf(hex + 8 * i, "%8X", &v[i]) != 1)
-                        return false;
-        if (words == 4 && !IN6_IS_ADDR_V4MAPPED((struct in6_addr *)v))
-                *ret = vrrp_ip_v6((struct in6_addr *)v);
-        else
-                *ret = vrrp_ip_v4((struct in_addr){ words == 4 ? v[3] : v[0] });
-        return true;
-}
-
-static void report_clients(const char *table, const struct vrrp_ip *address, json_t *findings) {
-        CLEANUP(fclosep) FILE *f = fopen(table, "re");
+static void report_clients(const struct vrrp_ip *address, json_t *findings) {
+        CLEANUP(tcp_table_done) struct tcp_table table = { 0 };
         size_t limit = json_array_size(findings) + CLIENTS;
-        char line[512], local[33], remote[33];
-        struct vrrp_ip to, from;
-        unsigned state;
+        struct tcp_socket s;
 
-        while (f && fgets(line, sizeof line, f) && json_array_size(findings) < limit)
-                if (sscanf(line, "%*s %32[0-9A-F]:%*X %32[0-9A-F]:%*X %X", local, remote, &state) == 3 &&
-                    state == TCP_ESTABLISHED_STATE && parse_address(local, &to) &&
-                    parse_address(remote, &from) && vrrp_ip_equal(&to, address) &&
-                    !vrrp_ip_equal(&from, address))
+        while (json_array_size(findings) < limit && tcp_table_next(&table, &s))
+                if (s.established && vrrp_ip_equal(&s.local, address) && !vrrp_ip_equal(&s.remote, address))
                         finding_add(findings, FINDING_WARNING,
                                     "%s is still connected to %s, which will be removed. Switch that client "
                                     "to the new VIP first",
-                                    vrrp_ip_text(&from).v, vrrp_ip_text(address).v);
+                                    vrrp_ip_text(&s.remote).v, vrrp_ip_text(address).v);
 }
 
 static void check_addresses(const struct transition *t, const struct plan *plan) {
@@ -260,10 +241,8 @@ static void check_addresses(const struct transition *t, const struct plan *plan)
                 for (size_t i = 0; i < now->items[g].n_addresses; i++) {
                         const struct vrrp_ip *ip = &now->items[g].addresses[i].ip;
 
-                        if (config_is_vip(&after.config->vips.items[g], ip))
-                                continue;
-                        report_clients("/proc/net/tcp", ip, t->findings);
-                        report_clients("/proc/net/tcp6", ip, t->findings);
+                        if (!config_is_vip(&after.config->vips.items[g], ip))
+                                report_clients(ip, t->findings);
                 }
 }
 

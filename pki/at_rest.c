@@ -1,4 +1,5 @@
 #include "pki/at_rest.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/macros.h"
 #include <endian.h>
@@ -28,17 +29,17 @@ DEFINE_CLEANUP(struct pki_at_rest *, pki_at_rest_free)
 
 /* Decodes as Go does, which skips line breaks but no other white space. */
 static bool decode(struct pki_at_rest *key, const char *base64) {
-        uint8_t text[4 * sizeof key->secret / 3];
+        char text[BASE64_LENGTH(KEY_MAX)];
         size_t n = 0;
         int size = -1;
 
         for (; *base64 && n < sizeof text; base64++)
                 if (!strchr("\r\n", *base64))
-                        text[n++] = (uint8_t)*base64;
-        if (n >= 4 && n % 4 == 0 && !base64[strspn(base64, "\r\n")])
-                size = EVP_DecodeBlock(key->secret, text, (int)n);
+                        text[n++] = *base64;
+        if (!base64[strspn(base64, "\r\n")])
+                size = base64_decode(text, n, key->secret, sizeof key->secret);
         if (size > 0)
-                key->size = (size_t)size - (text[n - 1] == '=') - (text[n - 2] == '=');
+                key->size = (size_t)size;
         secret_wipe(text, sizeof text);
         return key->size == KEY_MAX || (key->kind != PKI_SECRETBOX && (key->size == 16 || key->size == 24));
 }

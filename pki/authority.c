@@ -1,4 +1,5 @@
 #include "pki/authority.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
 #include "pki/fail.h"
@@ -21,8 +22,8 @@ static int id_of_bytes(unsigned char *der, int size, struct pki_id *ret) {
         bool ok = size > 0 && EVP_Digest(der, (size_t)size, hash, NULL, EVP_sha256(), NULL) == 1;
 
         OPENSSL_free(der);
-        for (size_t i = 0; ok && i < PKI_ID_DIGITS / 2; i++)
-                snprintf(ret->v + 2 * i, 3, "%02x", hash[i]);
+        if (ok)
+                hex_encode(hash, PKI_ID_DIGITS / 2, ret->v);
         return pki_result(ok, -ENOMEM);
 }
 

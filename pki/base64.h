@@ -1,4 +1,4 @@
-/* Base64 with padding (RFC 4648 section 4). */
+/* Base64 for texts such as PEM, in allocated strings. */
 #ifndef PKI_BASE64_H
 #define PKI_BASE64_H
 

@@ -1,4 +1,5 @@
 #include "pki/ed25519.h"
+#include "agent/base/util/encoding.h"
 #include <errno.h>
 #include <openssl/pem.h>
 #include <string.h>
@@ -12,11 +13,10 @@ DEFINE_CLEANUP(EVP_MD_CTX *, EVP_MD_CTX_free)
 /* Accepts only the canonical encoding of exactly `size` bytes. */
 static bool decode(const char *text, int size, uint8_t out[DECODED_MAX]) {
         char again[PKI_ED25519_SIGNATURE];
-        int length = (size + 2) / 3 * 4;
 
-        if (strlen(text) != (size_t)length || EVP_DecodeBlock(out, (const uint8_t *)text, length) < size)
+        if (base64_decode(text, strlen(text), out, DECODED_MAX) != size)
                 return false;
-        EVP_EncodeBlock((uint8_t *)again, out, size);
+        base64_encode(out, (size_t)size, again);
         return !strcmp(text, again);
 }
 
@@ -42,7 +42,7 @@ int pki_ed25519_from_pem(const char *text, EVP_PKEY **ret, char ret_public[PKI_E
         if (!key || !EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_get_raw_public_key(key, raw, &size) != 1)
                 return pki_result(false, -EINVAL);
         memcpy(ret_public, PUBLIC_PREFIX, sizeof PUBLIC_PREFIX);
-        EVP_EncodeBlock((uint8_t *)ret_public + PREFIX_LENGTH, raw, KEY_SIZE);
+        base64_encode(raw, KEY_SIZE, ret_public + PREFIX_LENGTH);
         *ret = TAKE_PTR(key);
         return 0;
 }
@@ -55,7 +55,7 @@ int pki_ed25519_sign(EVP_PKEY *key, const char *message, char ret[PKI_ED25519_SI
         if (!ctx || EVP_DigestSignInit(ctx, NULL, NULL, NULL, key) != 1 ||
             EVP_DigestSign(ctx, raw, &size, (const uint8_t *)message, strlen(message)) != 1)
                 return pki_result(false, -ENOMEM);
-        EVP_EncodeBlock((uint8_t *)ret, raw, SIGNATURE_SIZE);
+        base64_encode(raw, SIGNATURE_SIZE, ret);
         return 0;
 }
 

@@ -1,4 +1,5 @@
 #include "pki/pin.h"
+#include "agent/base/util/encoding.h"
 #include "pki/fail.h"
 #include "pki/pair.h"
 #include <errno.h>
@@ -17,8 +18,7 @@ int pki_cert_pin(const X509 *crt, char out[PKI_PIN_SIZE]) {
                 return -ENOMEM;
         }
         memcpy(out, prefix, sizeof prefix);
-        for (size_t i = 0; i < sizeof md; i++)
-                snprintf(out + strlen(prefix) + 2 * i, 3, "%02x", md[i]);
+        hex_encode(md, sizeof md, out + strlen(prefix));
         return 0;
 }
 

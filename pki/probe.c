@@ -1,4 +1,5 @@
 #include "pki/probe.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "pki/base64.h"
 #include "pki/key.h"
@@ -66,8 +67,7 @@ bool pki_probe_key_id(const char *kid, struct pki_id *ret) {
 
         if (pki_probe_decode_url(kid, hash, sizeof hash) != sizeof hash)
                 return false;
-        for (size_t i = 0; i < sizeof hash; i++)
-                snprintf(ret->v + 2 * i, 3, "%02x", hash[i]);
+        hex_encode(hash, sizeof hash, ret->v);
         return true;
 }
 

@@ -1,4 +1,5 @@
 #include "pki/seal.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/macros.h"
 #include "pki/x25519.h"
@@ -14,44 +15,29 @@ static const char *prefix_of(bool public) {
         return public ? "seal-" : "open-";
 }
 
-static void write_hex(const uint8_t *data, size_t size, char *out) {
-        for (size_t i = 0; i < size; i++)
-                snprintf(out + 2 * i, 3, "%02x", data[i]);
-}
-
 void pki_seal_key_text(const uint8_t key[PKI_X25519_SIZE], bool public, char out[PKI_SEAL_TEXT]) {
         uint8_t sum[SHA256_DIGEST_LENGTH];
 
         memcpy(out, prefix_of(public), PREFIX);
-        write_hex(key, PKI_X25519_SIZE, out + PREFIX);
+        hex_encode(key, PKI_X25519_SIZE, out + PREFIX);
         SHA256((const uint8_t *)out, PREFIX + PKI_SEAL_DIGITS, sum);
-        write_hex(sum, SUM, out + PREFIX + PKI_SEAL_DIGITS);
-}
-
-static int digit(char c) {
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+        hex_encode(sum, SUM, out + PREFIX + PKI_SEAL_DIGITS);
 }
 
 int pki_seal_key_parse(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]) {
-        char again[PKI_SEAL_TEXT];
-        int r = 0;
+        char again[PKI_SEAL_TEXT] = "";
+        bool valid;
 
         if (strlen(text) != PKI_SEAL_TEXT - 1)
                 return -EINVAL;
-        for (size_t i = 0; i < PKI_X25519_SIZE; i++) {
-                int high = digit(text[PREFIX + 2 * i]), low = digit(text[PREFIX + 2 * i + 1]);
-
-                if (high < 0 || low < 0)
-                        return -EINVAL;
-                key[i] = (uint8_t)(16 * high + low);
+        memcpy(again, text + PREFIX, PKI_SEAL_DIGITS);
+        valid = hex_decode(again, key, PKI_X25519_SIZE) == 0;
+        if (valid) {
+                pki_seal_key_text(key, public, again);
+                valid = CRYPTO_memcmp(again, text, PKI_SEAL_TEXT) == 0;
         }
-        pki_seal_key_text(key, public, again);
-        if (CRYPTO_memcmp(again, text, PKI_SEAL_TEXT) != 0)
-                r = -EINVAL;
         secret_wipe(again, sizeof again);
-        return r;
+        return valid ? 0 : -EINVAL;
 }
 
 /* ---- encryption ---- */

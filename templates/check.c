@@ -1,4 +1,5 @@
 #include "templates/check.h"
+#include "agent/base/util/utf8.h"
 #include <errno.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -16,40 +17,13 @@ int tmpl_error_set(struct tmpl_error *e, int r, const char *fmt, ...) {
         return r;
 }
 
-/* Returns the length in bytes of the code point at s, or 0 if it is not valid UTF-8 (RFC 3629 section 4:
- * no overlong forms, no surrogates, nothing above U+10FFFF). Never reads past the terminating NUL. */
-static size_t utf8_length(const unsigned char *s) {
-        static const struct {
-                unsigned char first, last, second_min, second_max, length;
-        } forms[] = {
-                { 0x01, 0x7f, 0, 0, 1 },       { 0xc2, 0xdf, 0x80, 0xbf, 2 }, { 0xe0, 0xe0, 0xa0, 0xbf, 3 },
-                { 0xe1, 0xec, 0x80, 0xbf, 3 }, { 0xed, 0xed, 0x80, 0x9f, 3 }, { 0xee, 0xef, 0x80, 0xbf, 3 },
-                { 0xf0, 0xf0, 0x90, 0xbf, 4 }, { 0xf1, 0xf3, 0x80, 0xbf, 4 }, { 0xf4, 0xf4, 0x80, 0x8f, 4 },
-        };
-
-        for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
-                if (*s < forms[i].first || *s > forms[i].last)
-                        continue;
-                if (forms[i].length > 1 && (s[1] < forms[i].second_min || s[1] > forms[i].second_max))
-                        return 0;
-                for (size_t k = 2; k < forms[i].length; k++)
-                        if ((s[k] & 0xc0) != 0x80)
-                                return 0;
-                return forms[i].length;
-        }
-        return 0;
-}
-
 int tmpl_text_check(const char *field, const char *s, struct tmpl_error *e) {
-        const unsigned char *p = (const unsigned char *)s;
-        size_t n;
+        const size_t at = utf8_span(s, strlen(s));
 
-        for (; *p; p += n)
-                if (!(n = utf8_length(p)))
-                        return tmpl_error_set(e, -EINVAL,
-                                              "%s: byte %zu (0x%02x) is not valid UTF-8, which YAML requires",
-                                              field, (size_t)(p - (const unsigned char *)s), *p);
-        return 0;
+        if (!s[at])
+                return 0;
+        return tmpl_error_set(e, -EINVAL, "%s: byte %zu (0x%02x) is not valid UTF-8, which YAML requires",
+                              field, at, (unsigned char)s[at]);
 }
 
 static int check_required(const char *field, const char *s, struct tmpl_error *e) {

@@ -6,7 +6,7 @@ function(add_purity_test name target allowed impure)
 endfunction()
 
 add_purity_test(vrrp_purity triarch-vrrp-protocol
-  "inet_(pton|ntop)|[hn]to[hn][sl]|vrrp_(fsm|wire|skew|class|priority|state|reject|notice|session|ip|group|list|rank|keys|lease)[a-z0-9_]*"
+  "inet_(pton|ntop)|hex_encode|OPENSSL_hexchar2int|[hn]to[hn][sl]|vrrp_(fsm|wire|skew|class|priority|state|reject|notice|session|ip|group|list|rank|keys|lease)[a-z0-9_]*"
   keyring:calloc
   fsm class wire session keys ip list lease_wire lease lease_vote lease_owner lease_probe lease_members)
 add_purity_test(link_purity triarch-vrrp-link

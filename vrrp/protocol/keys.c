@@ -1,6 +1,8 @@
 #include "vrrp/protocol/keyring.h"
 
+#include "agent/base/util/encoding.h"
 #include <errno.h>
+#include <openssl/crypto.h>
 #include <string.h>
 
 static const struct vrrp_key *find(const struct vrrp_keys *k, uint16_t id) {
@@ -70,19 +72,11 @@ static uint16_t parse_id(const char *w, size_t size) {
         return v <= UINT16_MAX ? (uint16_t)v : 0;
 }
 
-static int nibble(char c) {
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        if (c >= 'a' && c <= 'f')
-                return c - 'a' + 10;
-        return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 static bool parse_key(const char *w, size_t size, uint8_t key[VRRP_KEY_SIZE]) {
         if (size != (size_t)2 * VRRP_KEY_SIZE)
                 return false;
         for (size_t i = 0; i < VRRP_KEY_SIZE; i++) {
-                int high = nibble(w[2 * i]), low = nibble(w[2 * i + 1]);
+                int high = OPENSSL_hexchar2int(w[2 * i]), low = OPENSSL_hexchar2int(w[2 * i + 1]);
 
                 if (high < 0 || low < 0)
                         return false;
@@ -180,15 +174,11 @@ static void id_text(uint16_t id, char out[6]) {
 }
 
 static bool render_key(const struct vrrp_key *v, bool send, char **out, size_t *left) {
-        static const char hex[] = "0123456789abcdef";
         char id[6], key[2 * VRRP_KEY_SIZE + 1] = { 0 };
         bool ok;
 
         id_text(v->id, id);
-        for (size_t i = 0; i < VRRP_KEY_SIZE; i++) {
-                key[2 * i] = hex[v->key[i] >> 4];
-                key[2 * i + 1] = hex[v->key[i] & 15];
-        }
+        hex_encode(v->key, VRRP_KEY_SIZE, key);
         ok = put_text(out, left, send ? "send " : "accept ") && put_text(out, left, id) &&
              put_text(out, left, " ") && put_text(out, left, key) && put_text(out, left, "\n");
         explicit_bzero(key, sizeof key);

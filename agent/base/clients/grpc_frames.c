@@ -1,7 +1,7 @@
 #include "agent/base/clients/grpc.h"
 #include "agent/base/util/file.h"
-#include <ctype.h>
 #include <errno.h>
+#include <openssl/crypto.h>
 
 enum { PREFIX = 5, FIRST_CAPACITY = 4096 };
 
@@ -73,20 +73,16 @@ void grpc_frames_done(struct grpc_frames *f) {
         *f = (struct grpc_frames){ 0 };
 }
 
-static int hex(char c) {
-        return isdigit((unsigned char)c)    ? c - '0'
-               : isxdigit((unsigned char)c) ? tolower((unsigned char)c) - 'a' + 10
-                                            : -1;
-}
-
 void grpc_unescape(const char *in, size_t size, char *out, size_t out_size) {
         size_t n = 0;
 
         for (size_t i = 0; i < size && n + 1 < out_size; i++) {
+                const int high = in[i] == '%' && i + 2 < size ? OPENSSL_hexchar2int(in[i + 1]) : -1;
+                const int low = high >= 0 ? OPENSSL_hexchar2int(in[i + 2]) : -1;
                 char c = in[i];
 
-                if (c == '%' && i + 2 < size && hex(in[i + 1]) >= 0 && hex(in[i + 2]) >= 0) {
-                        c = (char)(16 * hex(in[i + 1]) + hex(in[i + 2]));
+                if (low >= 0) {
+                        c = (char)(16 * high + low);
                         i += 2;
                 }
                 /* Replace control characters, because the text is printed on one terminal line. */

@@ -4,6 +4,7 @@
 #include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/utf8.h"
 #include <ctype.h>
 
 enum { ESCAPE = 6 }; /* the length of \uXXXX */
@@ -35,32 +36,10 @@ static size_t repair_escape(char *s, size_t n) {
         return ESCAPE;
 }
 
-/* Returns the length of the multi-byte sequence at s, or 0 if it is not valid UTF-8 (RFC 3629, section 4). */
-static size_t utf8_length(const unsigned char *s, size_t n) {
-        size_t length = *s >= 0xf0 ? 4 : *s >= 0xe0 ? 3 : 2;
-        unsigned low = *s == 0xe0 ? 0xa0 : *s == 0xf0 ? 0x90 : 0x80;
-        unsigned high = *s == 0xed ? 0x9f : *s == 0xf4 ? 0x8f : 0xbf;
-
-        if (*s < 0xc2 || *s > 0xf4 || n < length || s[1] < low || s[1] > high)
-                return 0;
-        for (size_t i = 2; i < length; i++)
-                if ((s[i] & 0xc0) != 0x80)
-                        return 0;
-        return length;
-}
-
 static void repair(char *s, size_t n) {
-        for (size_t at = 0, length; at < n; at += length) {
-                length = 1;
-                if (s[at] == '\\')
-                        length = repair_escape(s + at, n - at);
-                else if ((unsigned char)s[at] >= 0x80)
-                        length = utf8_length((const unsigned char *)s + at, n - at);
-                if (length == 0) {
-                        s[at] = '?';
-                        length = 1;
-                }
-        }
+        utf8_repair(s, n);
+        for (size_t at = 0; at < n;)
+                at += s[at] == '\\' ? repair_escape(s + at, n - at) : 1;
 }
 
 /* Empties the containers that are nested deeper than jansson can read. The API server allows deeper nesting,

@@ -1,23 +1,5 @@
 #include "agent/base/common/clean.h"
-
-size_t clean_decode(const char *s, unsigned *ret_code) {
-        static const unsigned least[] = { 0, 0x80, 0x800, 0x10000 };
-        const unsigned char *p = (const unsigned char *)s;
-        unsigned more = *p < 0x80 ? 0 : *p >= 0xf0 ? 3 : *p >= 0xe0 ? 2 : 1;
-        unsigned code = *p & (0x7fU >> (more ? more + 1 : 0));
-
-        if (*p >= 0xf8 || (*p >= 0x80 && *p < 0xc0))
-                return 0;
-        for (unsigned i = 1; i <= more; i++) {
-                if ((p[i] & 0xc0) != 0x80)
-                        return 0;
-                code = code << 6 | (p[i] & 0x3f);
-        }
-        if (code < least[more] || code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
-                return 0;
-        *ret_code = code;
-        return more + 1;
-}
+#include "agent/base/util/utf8.h"
 
 /* Returns the length in bytes of the character at s, which must not be the terminating NUL. */
 static size_t next(const char *s, bool *ret_hidden) {
@@ -28,7 +10,7 @@ static size_t next(const char *s, bool *ret_hidden) {
                 { 0x2028, 0x202e }, { 0x2066, 0x206f }, { 0xfeff, 0xfeff },
         };
         unsigned code;
-        size_t n = clean_decode(s, &code);
+        size_t n = utf8_decode(s, UTF8_MAX, &code);
 
         *ret_hidden = n == 0;
         for (size_t i = 0; n > 0 && i < ARRAY_SIZE(hidden); i++)

@@ -10,8 +10,6 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* Decodes the character at s into *ret_code. Returns its length in bytes, or 0 if it is not valid UTF-8. */
-size_t clean_decode(const char *s, unsigned *ret_code);
 /* Prints the text with each hidden byte as \xNN. If `lines` is set, line breaks and tabs are kept. */
 void clean_print(FILE *out, const char *text, int lines);
 /* Works like printf(), but prints exactly one line, whatever the arguments contain, and appends the

@@ -5,40 +5,6 @@
 #include <malloc.h>
 #include <string.h>
 
-void hex_encode(const void *data, size_t size, char *out) {
-        static const char digits[] = "0123456789abcdef";
-        const uint8_t *p = data;
-
-        for (size_t i = 0; i < size; i++) {
-                out[2 * i] = digits[p[i] >> 4];
-                out[2 * i + 1] = digits[p[i] & 15];
-        }
-        out[2 * size] = '\0';
-}
-
-static int hex_value(char c) {
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        if (c >= 'a' && c <= 'f')
-                return c - 'a' + 10;
-        return -1;
-}
-
-int hex_decode(const char *text, void *out, size_t size) {
-        uint8_t *p = out;
-
-        if (strlen(text) != 2 * size)
-                return -EBADMSG;
-        for (size_t i = 0; i < size; i++) {
-                int hi = hex_value(text[2 * i]), lo = hex_value(text[2 * i + 1]);
-
-                if (hi < 0 || lo < 0)
-                        return -EBADMSG;
-                p[i] = (uint8_t)(hi << 4 | lo);
-        }
-        return 0;
-}
-
 int hex_decode_id(const char *text, uint64_t *ret) {
         uint64_t id = 0;
         int r = hex_decode(text, &id, sizeof id);

@@ -6,6 +6,7 @@
 #ifndef AGENT_BASE_JREAD_H
 #define AGENT_BASE_JREAD_H
 
+#include "agent/base/util/encoding.h"
 #include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -52,11 +53,7 @@ json_t *jread_parse(const void *data, size_t size);
  * the whole process; call it before any other JSON function. */
 void jread_wipe_on_free(void);
 
-/* Encodes the data as lowercase hex. `out` must have room for 2 * size + 1 bytes. */
-void hex_encode(const void *data, size_t size, char *out);
-/* Decodes exactly 2 * size lowercase hex digits. Returns 0 or -EBADMSG. */
-int hex_decode(const char *text, void *out, size_t size);
-/* These convert a 64-bit ID from and to 16 such digits. json_id() returns NULL if out of memory. */
+/* These convert a 64-bit ID from and to 16 lowercase hex digits. json_id() returns NULL without memory. */
 int hex_decode_id(const char *text, uint64_t *ret);
 json_t *json_id(uint64_t id);
 

@@ -1,5 +1,6 @@
 #include "agent/base/common/lookalike.h"
-#include "agent/base/common/clean.h"
+#include "agent/base/util/macros.h"
+#include "agent/base/util/utf8.h"
 
 /* Returns the ASCII character that this code point resembles, or 0. */
 static char ascii_equivalent(unsigned code) {
@@ -23,21 +24,14 @@ static char ascii_equivalent(unsigned code) {
         return 0;
 }
 
-/* Tells whether the character at s is complete before `end`. The text may not be NUL-terminated. */
-static bool is_complete(const char *s, const char *end) {
-        unsigned char c = (unsigned char)*s;
-
-        return end - s >= (c < 0x80 ? 1 : c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : 2);
-}
-
 bool lookalike_find(const char *text, size_t size, char *out, size_t out_size) {
         size_t n;
 
-        for (const char *s = text; s < text + size && *s && is_complete(s, text + size); s += n) {
+        for (const char *s = text; s < text + size && *s; s += n) {
                 unsigned code;
                 char ascii;
 
-                n = clean_decode(s, &code);
+                n = utf8_decode(s, (size_t)(text + size - s), &code);
                 ascii = n ? ascii_equivalent(code) : 0;
                 if (ascii == ' ')
                         snprintf(out, out_size,

@@ -1,11 +1,11 @@
 /* The YAML readers for single values. They check types as strictly as kubeadm, as well as ranges and
  * choices. */
-#include "agent/base/common/clean.h"
 #include "agent/base/common/decimal.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
+#include "agent/base/util/utf8.h"
 #include <errno.h>
 
 static int want_scalar(struct config_reader *r, const struct ynode *n, const char *wanted) {
@@ -45,12 +45,7 @@ void config_done_secret(const struct field *f, void *target) {
 
 /* Validates the encoding of a flag's value. Unlike YAML, the command line may contain invalid UTF-8. */
 static bool is_utf8(const char *s) {
-        unsigned unused;
-        size_t n = 1;
-
-        for (; *s && n > 0; s += n)
-                n = clean_decode(s, &unused);
-        return n > 0;
+        return !s[utf8_span(s, strlen(s))];
 }
 
 static int set_string(struct config_reader *r, char **target, const char *value) {

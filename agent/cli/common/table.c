@@ -1,4 +1,5 @@
 #include "agent/cli/common/table.h"
+#include "agent/base/util/utf8.h"
 #include <assert.h>
 #include <locale.h>
 #include <sys/param.h>
@@ -46,7 +47,7 @@ static int width_of(const char *text) {
         unsigned code;
         int width = 0;
 
-        for (size_t n; *text && (n = clean_decode(text, &code)) > 0; text += n)
+        for (size_t n; *text && (n = utf8_decode(text, UTF8_MAX, &code)) > 0; text += n)
                 width += abs(wcwidth((wchar_t)code));
         return width;
 }

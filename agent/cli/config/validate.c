@@ -8,6 +8,7 @@
 #include "agent/base/config/automation.h"
 #include "agent/base/config/effective.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/utf8.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/setup/init_input.h"
@@ -51,18 +52,13 @@ static void add_warning(struct verdict *v, const char *fmt, ...) {
         take_warning(v, text);
 }
 
-/* Returns a JSON string. JSON requires UTF-8, but a file name or a truncated message may be invalid; its
- * non-ASCII bytes are then replaced with '?'. */
-static json_t *json_ascii(const char *s) {
-        CLEANUP(freep) char *ascii = NULL;
-        json_t *text = json_string(s);
+/* Returns a JSON string. JSON requires UTF-8, but a file name or a truncated message may be invalid. */
+static json_t *json_repaired(const char *s) {
+        CLEANUP(freep) char *copy = strdup(s);
 
-        if (text || !(ascii = strdup(s)))
-                return text;
-        for (char *p = ascii; *p; p++)
-                if ((unsigned char)*p >= 0x80)
-                        *p = '?';
-        return json_string(ascii);
+        if (copy)
+                utf8_repair(copy, strlen(copy));
+        return json_string(copy);
 }
 
 static int invalid(const char *file, bool json, const struct error *e) {
@@ -71,9 +67,9 @@ static int invalid(const char *file, bool json, const struct error *e) {
 
         if (!json)
                 return error_print(e);
-        o = json_pack("{s:o, s:b, s:o, s:i, s:i, s:o}", "file", json_ascii(file), "valid", 0, "at",
-                      json_ascii(*e->file ? e->file : file), "line", (int)e->line, "column", (int)e->column,
-                      "message", json_ascii(e->message));
+        o = json_pack("{s:o, s:b, s:o, s:i, s:i, s:o}", "file", json_repaired(file), "valid", 0, "at",
+                      json_repaired(*e->file ? e->file : file), "line", (int)e->line, "column",
+                      (int)e->column, "message", json_repaired(e->message));
         if (print_json(o, &unprinted) < 0)
                 error_print(&unprinted);
         return (int)e->status;
@@ -254,7 +250,7 @@ static int print_verdict(const char *file, bool json, struct verdict *v) {
 
         for (size_t i = 0; i < v->warnings.n; i++)
                 if (json)
-                        json_array_append_new(warnings, json_ascii(v->warnings.items[i]));
+                        json_array_append_new(warnings, json_repaired(v->warnings.items[i]));
                 else
                         clean_line(stdout, "%s: warning: %s", file, v->warnings.items[i]);
         fflush(stdout); /* the warnings precede the error */
@@ -267,7 +263,7 @@ static int print_verdict(const char *file, bool json, struct verdict *v) {
                 clean_line(stdout, "%s: valid", file);
                 return EXIT_DONE;
         }
-        o = json_pack("{s:o, s:b, s:O}", "file", json_ascii(file), "valid", 1, "warnings", warnings);
+        o = json_pack("{s:o, s:b, s:O}", "file", json_repaired(file), "valid", 1, "warnings", warnings);
         return print_json(o, &v->error) < 0 ? error_print(&v->error) : EXIT_DONE;
 }
 

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/util/utf8.h"
 #include "agent/cli/status/priv.h"
 #include "agent/lifecycle/recheck/deleted.h"
 #include "agent/state/manifests/apply.h"
@@ -10,15 +11,6 @@
 enum { CALL_MS = 2000 };
 
 #define ENFORCER_ANNOTATION "triarch.dev/enforces-network-policies"
-
-/* A log line need not be valid UTF-8, which JSON requires. */
-static void make_valid_utf8(char *cause) {
-        CLEANUP(jread_decref) json_t *valid = json_string(cause);
-
-        for (char *s = cause; !valid && *s; s++)
-                if ((unsigned char)*s > 127)
-                        *s = '?';
-}
 
 /* Looks at the containers, because a controller may also be part of flannel's own DaemonSet. */
 static bool enforces_policies(const json_t *daemon_set) {
@@ -64,7 +56,7 @@ static struct status_addon *add(struct status_addons *addons, const struct addon
         struct status_addon *a = &addons->v[addons->n++];
 
         a->health = *health;
-        make_valid_utf8(a->health.cause);
+        utf8_repair(a->health.cause, strlen(a->health.cause)); /* it may quote a log line */
         return a;
 }
 

@@ -1,17 +1,14 @@
 #include "agent/diagnostics/logs/text.h"
 #include "agent/base/common/clean.h"
-
-enum { CHARACTER_MAX = 4 };
+#include "agent/base/util/utf8.h"
 
 /* Prints the character or the invalid byte at the start of the text, and returns its length. */
 static size_t print_character(FILE *out, const char *text, size_t size) {
-        char one[CHARACTER_MAX + 1] = { 0 };
+        char one[UTF8_MAX + 1] = { 0 };
         unsigned code;
-        size_t n;
+        const size_t n = utf8_decode(text, size, &code) ?: 1;
 
-        memcpy(one, text, size < CHARACTER_MAX ? size : CHARACTER_MAX);
-        n = clean_decode(one, &code);
-        one[n = n ? n : 1] = '\0';
+        memcpy(one, text, n);
         if (*one)
                 clean_print(out, one, *one == '\t');
         else

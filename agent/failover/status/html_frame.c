@@ -1,4 +1,5 @@
 /* The frame of the status page: its head, its links to itself, and the notice that it is out of date. */
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/text.h"
 #include "agent/failover/status/html_page.h"
 #include <openssl/evp.h>
@@ -25,7 +26,7 @@ static const char script[] = {
 /* ---- the policy ---- */
 
 struct source_hash {
-        unsigned char v[4 * (SHA256_DIGEST_LENGTH + 2) / 3 + 1];
+        char v[BASE64_LENGTH(SHA256_DIGEST_LENGTH) + 1];
 };
 
 /* If the digest fails, the hash matches nothing, and the browser refuses the text. */
@@ -34,7 +35,7 @@ static struct source_hash source_hash(const char *text) {
         struct source_hash hash;
 
         (void)EVP_Digest(text, strlen(text), digest, NULL, EVP_sha256(), NULL);
-        EVP_EncodeBlock(hash.v, digest, sizeof digest);
+        base64_encode(digest, sizeof digest, hash.v);
         return hash;
 }
 

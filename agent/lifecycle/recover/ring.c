@@ -1,6 +1,7 @@
 /* The key ring in a recovery. The data may be under providers that this master no longer accepts, or not yet.
  * The master then accepts them too, and keeps its active provider (agent/state/keys/rules.h). */
 #include "agent/base/common/text_file.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/features/encryption/purge.h"
 #include "agent/lifecycle/recover/priv.h"
@@ -11,7 +12,6 @@
 #include "agent/state/render/live_config.h"
 #include <glob.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
 
 #define STATE_FILE RECOVER_DIR "/keys" /* key_state_path() of the new state; only if the state changes */
 
@@ -48,8 +48,7 @@ static bool add_from_configuration(struct keyring *ring, struct key_id id, const
 
         for (const char *s = text; !found && (s = strstr(s, mark));) {
                 s += strlen(mark);
-                if (strcspn(s, "\"") != sizeof secret / 3 * 4 ||
-                    EVP_DecodeBlock(secret, (const uint8_t *)s, sizeof secret / 3 * 4) < 0)
+                if (base64_decode(s, strcspn(s, "\""), secret, sizeof secret) != RING_KEY_SIZE)
                         continue;
                 hex_encode(secret, RING_KEY_SIZE, hex);
                 found = keyring_add_text(ring, id, hex);

@@ -1,5 +1,5 @@
-#include "agent/base/common/clean.h"
 #include "agent/base/util/macros.h"
+#include "agent/base/util/utf8.h"
 #include "agent/machine/runtime/files.h"
 #include "agent/machine/runtime/toml_scan.h"
 
@@ -187,7 +187,7 @@ int runtime_check_utf8(const struct runtime_file *f, struct error *e) {
         size_t n;
 
         for (const char *s = f->text; *s; s += n) {
-                if (!(n = clean_decode(s, &code)))
+                if (!(n = utf8_decode(s, UTF8_MAX, &code)))
                         return error_at(e, f->path, line, 1,
                                         "invalid UTF-8, which prevents containerd 2 from starting. Save the "
                                         "file as UTF-8 (iconv -f latin1 -t utf-8)");

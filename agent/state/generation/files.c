@@ -1,11 +1,11 @@
 #include "agent/state/generation/files.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/rotation_state.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "agent/state/generation/fields.h"
 #include "pki/authority.h"
 #include "pki/crypt.h"
-#include <openssl/evp.h>
 
 #define KEY_LABEL "triarch shared files v1"
 
@@ -44,12 +44,13 @@ static json_t *encrypt_set(const struct file_set *s, const uint8_t key[PKI_AEAD_
         CLEANUP(jread_decref) json_t *o = file_set_to_json(s);
         CLEANUP(secret_freep) char *plain = o ? json_dumps(o, JSON_COMPACT) : NULL;
         size_t size = (plain ? strlen(plain) : 0) + PKI_AEAD_EXTRA;
-        CLEANUP(freep) uint8_t *encrypted = malloc(size), *base64 = malloc(2 * size);
+        CLEANUP(freep) uint8_t *encrypted = malloc(size);
+        CLEANUP(freep) char *base64 = malloc(BASE64_LENGTH(size) + 1);
 
         if (!plain || !encrypted || !base64 ||
             pki_aead_seal(key, bytes_of(s->dir), bytes_of(plain), encrypted) < 0)
                 return NULL;
-        EVP_EncodeBlock(base64, encrypted, (int)size);
+        base64_encode(encrypted, size, base64);
         return json_pack("{s:s, s:s}", "directory", s->dir, "encrypted", base64);
 }
 
@@ -63,10 +64,8 @@ static int decrypt_set(const json_t *files, const uint8_t key[PKI_AEAD_KEY], str
 
         if (!encrypted || !plain)
                 return -ENOMEM;
-        if (n < 4 || n > GENERATION_MAX ||
-            (size = EVP_DecodeBlock(encrypted, (const uint8_t *)base64, (int)n)) < PKI_AEAD_EXTRA)
+        if (n > GENERATION_MAX || (size = base64_decode(base64, n, encrypted, n)) < PKI_AEAD_EXTRA)
                 return -EBADMSG;
-        size -= (base64[n - 1] == '=') + (base64[n - 2] == '='); /* EVP_DecodeBlock counts the padding */
         if ((r = pki_aead_open(key, bytes_of(dir), (struct pki_bytes){ encrypted, (size_t)size },
                                (uint8_t *)plain)) < 0)
                 return r;

@@ -1,12 +1,12 @@
 #include "agent/state/keys/ring.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include <errno.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 #include <openssl/rand.h>
 
-enum { HEX = 2 * RING_KEY_SIZE, BASE64 = 4 * ((RING_KEY_SIZE + 2) / 3), FILE_MAX = 4096 };
+enum { HEX = 2 * RING_KEY_SIZE, BASE64 = BASE64_LENGTH(RING_KEY_SIZE), FILE_MAX = 4096 };
 
 void keyring_done(struct keyring *r) {
         while (r->n_signers > 0)
@@ -93,7 +93,7 @@ char *keyring_render(const struct keyring *r, const struct key_state *s) {
                 if (!key)
                         continue;
                 end = stpcpy(stpcpy(stpcpy(end, "      - name: "), key->id.v), "\n        secret: \"");
-                EVP_EncodeBlock((uint8_t *)end, key->secret, sizeof key->secret);
+                base64_encode(key->secret, sizeof key->secret, end);
                 end = stpcpy(end + BASE64, "\"\n");
         }
         (void)stpcpy(end, !plain && key_state_accepts(s, KEY_STATE_OFF.v[0]) ? identity : "");

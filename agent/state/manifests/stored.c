@@ -1,12 +1,12 @@
 #include "agent/state/manifests/stored.h"
 #include "agent/base/clients/kube_any.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/encoding.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/object.h"
 #include <errno.h>
-#include <openssl/evp.h>
 #include <time.h>
 
 #define PREFIX    "triarch-manifests-"
@@ -32,7 +32,7 @@ static size_t parts_of(size_t size) {
 
 static int store_part(struct kube *k, const struct manifest_set *s, size_t part, struct error *e) {
         const size_t rest = s->packed_size - part * PART, size = rest < PART ? rest : PART;
-        CLEANUP(secret_freep) char *base64 = malloc(2 * size + 8);
+        CLEANUP(secret_freep) char *base64 = malloc(BASE64_LENGTH(size) + 1);
         CLEANUP(jread_decref) json_t *secret = NULL;
         char name[NAME], now[24], parts[24];
         unsigned tries = 0;
@@ -40,7 +40,7 @@ static int store_part(struct kube *k, const struct manifest_set *s, size_t part,
 
         if (!base64)
                 return error_memory(e);
-        EVP_EncodeBlock((uint8_t *)base64, s->packed + part * PART, (int)size);
+        base64_encode(s->packed + part * PART, size, base64);
         snprintf(now, sizeof now, "%lld", (long long)time(NULL));
         snprintf(parts, sizeof parts, "%zu", parts_of(s->packed_size));
         secret = json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:{s:s}, s:{s:s, s:s}}, s:{s:s}}", "apiVersion",
@@ -86,15 +86,13 @@ static int load_part(struct kube *k, const char *ref, size_t part, struct packed
         CLEANUP(jread_decref) json_t *secret = NULL;
         int r = kube_get(k, &where, &secret, e), size;
         const char *base64 = json_text(json_object_get(secret, "data"), "set");
-        const size_t n = strlen(base64);
 
         if (r < 0)
                 return r;
-        if (n < 4 || p->size + n / 4 * 3 > MANIFESTS_PACKED + 2)
+        size = base64_decode(base64, strlen(base64), p->data + p->size, MANIFESTS_PACKED + 2 - p->size);
+        if (size <= 0)
                 return -ENOENT;
-        if ((size = EVP_DecodeBlock(p->data + p->size, (const uint8_t *)base64, (int)n)) < 3)
-                return -ENOENT;
-        p->size += (size_t)size - (base64[n - 1] == '=') - (base64[n - 2] == '=');
+        p->size += (size_t)size;
         if (part == 0)
                 p->parts = strtoul(manifest_annotation(secret, PARTS), NULL, 10);
         return 0;

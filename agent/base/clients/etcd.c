@@ -5,24 +5,16 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/rootpath.h"
 #include <errno.h>
-#include <inttypes.h>
 
-/* Sends one request and parses the response. `request` is NULL if building it failed. */
-static int call(const struct etcd_client *client, const char *name, json_t *request, struct etcd_members *ret,
-                uint64_t *ret_member, struct error *e) {
-        CLEANUP(freep) char *reply = NULL;
-        size_t size;
-        int r;
+static int list(const struct etcd_client *c, bool linearizable, struct etcd_members *ret, struct error *e) {
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        int r = etcd_call(c, etcd_pb_member_list(linearizable), &reply, e);
 
-        if ((r = etcd_call(client, name, request, &reply, &size, e)) < 0)
-                return r;
-        return etcd_reply_parse(name, reply, size, ret, ret_member, e);
+        return r < 0 ? r : etcd_reply_member_list(reply.data, reply.size, ret, e);
 }
 
 int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = json_object();
-
-        return call(c, "member/list", request, ret, NULL, e);
+        return list(c, false, ret, e);
 }
 
 /* By default, every etcd version answers from the state that the queried member has applied, so a
@@ -36,13 +28,11 @@ int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret
  * balancer, or a name with several addresses), the second request may reach one that lags. Both responses
  * must therefore come from the same member. */
 int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = json_pack("{s:b}", "linearizable", 1);
         CLEANUP(etcd_value_done) struct etcd_value read = { 0 };
         struct etcd_members members;
         int r;
 
-        if ((r = etcd_get(c, "/triarch/none", &read, e)) < 0 ||
-            (r = call(c, "member/list", request, &members, NULL, e)) < 0)
+        if ((r = etcd_get(c, "/triarch/none", &read, e)) < 0 || (r = list(c, true, &members, e)) < 0)
                 return r;
         if (members.from != read.from) {
                 error_set(e, EXIT_FAILED,
@@ -57,12 +47,12 @@ int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, stru
 
 int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, uint64_t *ret_id,
                             struct etcd_members *ret, struct error *e) {
-        CLEANUP(jread_decref)
-        json_t *request = json_pack("{s:[s],s:b}", "peerURLs", peer_url, "isLearner", 1);
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
         uint64_t id;
-        int r = call(c, "member/add", request, ret, &id, e);
+        int r;
 
-        if (r < 0)
+        if ((r = etcd_call(c, etcd_pb_member_add_learner(peer_url), &reply, e)) < 0 ||
+            (r = etcd_reply_member_add(reply.data, reply.size, ret, &id, e)) < 0)
                 return r;
         if (!id) {
                 error_set(e, EXIT_FAILED, "etcd member/add: the response does not contain the new member");
@@ -72,22 +62,12 @@ int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, u
         return 0;
 }
 
-/* Sends the ID as a string, because a JSON number may not hold 64 bits. */
-static int call_with_id(const struct etcd_client *c, const char *name, uint64_t id, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = NULL;
-        char text[24];
-
-        snprintf(text, sizeof text, "%" PRIu64, id);
-        request = json_pack("{s:s}", "ID", text);
-        return call(c, name, request, NULL, NULL, e);
-}
-
 int etcd_member_promote(const struct etcd_client *c, uint64_t id, struct error *e) {
-        return call_with_id(c, "member/promote", id, e);
+        return etcd_call(c, etcd_pb_member_promote(id), NULL, e);
 }
 
 int etcd_member_remove(const struct etcd_client *c, uint64_t id, struct error *e) {
-        return call_with_id(c, "member/remove", id, e);
+        return etcd_call(c, etcd_pb_member_remove(id), NULL, e);
 }
 
 int etcd_version(const struct etcd_client *c, struct etcd_version *ret, struct error *e) {

@@ -1,26 +1,34 @@
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/etcd_kv.h"
-#include "agent/base/clients/etcd_pb.h"
 #include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/util/file.h"
 #include <errno.h>
 
 struct call {
         const struct etcd_client *client;
-        const char *name;             /* "member/add" */
+        struct etcd_request request;
         struct kept_connection *kept; /* NULL: the call has a connection of its own */
         struct grpc_call grpc;
         struct grpc_status status;
 
-        char *reply;                  /* of a unary call */
+        struct etcd_response reply;   /* of a unary call */
         unsigned responses;           /* of a watch */
         const struct etcd_idle *idle; /* of a watch; may be NULL */
         grpc_reply_fn take;           /* of a stream */
         void *userdata;
         int take_result;
 };
+
+void etcd_response_done(struct etcd_response *x) {
+        secret_free_bytes(x->data, x->size);
+        *x = (struct etcd_response){ 0 };
+}
+
+static void call_done(struct call *c) {
+        pb_out_done(&c->request.message);
+        etcd_response_done(&c->reply);
+}
 
 /* Repeats the call once, within the same timeout, if a reused connection turns out to be closed. */
 static int run_on(struct grpc *g, struct call *c) {
@@ -36,32 +44,28 @@ static int run_on(struct grpc *g, struct call *c) {
 }
 
 /* Makes the call. Returns the same values as grpc_run(). */
-static int run(struct call *c, const json_t *request) {
+static int run(struct call *c) {
         const struct etcd_client *client = c->client;
         const struct grpc_server server = { client->endpoint, client->ca_file, client->cert_file ?: "",
                                             client->key_file ?: "" };
         CLEANUP(kept_connection_done) struct kept_connection own = { 0 };
-        CLEANUP(pb_out_done) struct pb_out message = { 0 };
         struct grpc *g = kept_connection_grpc(c->kept ?: &own, &server);
-        int r;
 
-        if (!g || !request || etcd_pb_request(c->name, request, &message) < 0 || message.failed) {
+        if (!g || c->request.message.failed) {
                 snprintf(c->status.message, sizeof c->status.message, "cannot build the request");
                 return -ENOMEM;
         }
-        c->grpc.method = etcd_pb_method(c->name);
+        c->grpc.method = c->request.method;
         c->grpc.userdata = c;
-        c->grpc.request = &message;
-        r = run_on(g, c);
-        c->grpc.request = NULL;
-        return r;
+        c->grpc.request = &c->request.message;
+        return run_on(g, c);
 }
 
 /* Maps an error of run() to one of etcd.h, and sets *e. */
 static int failed(const struct call *c, int r, struct error *e) {
         if (r == -EREMOTEIO)
-                return etcd_reply_error(c->name, c->status.code, c->status.message, e);
-        error_set(e, EXIT_FAILED, "etcd %s at %s failed: %s", c->name, c->client->endpoint,
+                return etcd_reply_error(c->request.name, c->status.code, c->status.message, e);
+        error_set(e, EXIT_FAILED, "etcd %s at %s failed: %s", c->request.name, c->client->endpoint,
                   c->status.message);
         switch (r) {
         case -EACCES:
@@ -81,46 +85,38 @@ static int failed(const struct call *c, int r, struct error *e) {
 
 /* ---- unary calls ---- */
 
-/* A write never reuses a connection, so it is never sent twice and a stale connection cannot make its result
- * unknown. */
-static bool is_read(const char *name) {
-        return !strcmp(name, "kv/range") || !strcmp(name, "member/list") ||
-               !strcmp(name, "maintenance/status");
-}
-
-static void drop_reply(struct call *c) {
-        secret_freep(&c->reply);
-        c->reply = NULL;
-}
-
 static int on_reply(void *userdata, const uint8_t *data, size_t size) {
-        CLEANUP(jread_decref) json_t *o = NULL;
         struct call *c = userdata;
-        int r = etcd_pb_reply(c->name, data, size, &o);
+        struct etcd_header unused;
 
-        if (r < 0)
-                return r;
-        drop_reply(c);
-        c->reply = json_dumps(o, JSON_COMPACT);
-        return c->reply ? 0 : -ENOMEM;
+        if (etcd_reply_header(data, size, &unused) < 0)
+                return -EBADMSG;
+        etcd_response_done(&c->reply);
+        if (!(c->reply.data = malloc(size + 1)))
+                return -ENOMEM;
+        memcpy(c->reply.data, data, size);
+        c->reply.size = size;
+        return 0;
 }
 
-int etcd_call(const struct etcd_client *client, const char *name, const json_t *request, char **ret,
-              size_t *ret_size, struct error *e) {
-        CLEANUP(drop_reply) struct call c = { .client = client, .name = name };
+int etcd_call(const struct etcd_client *client, struct etcd_request request, struct etcd_response *ret,
+              struct error *e) {
+        CLEANUP(call_done) struct call c = { .client = client, .request = request };
         int r;
 
-        c.kept = is_read(name) ? client->kept : NULL;
+        /* A write never reuses a connection, so it is never sent twice and a stale connection cannot make its
+         * result unknown. */
+        c.kept = request.is_read ? client->kept : NULL;
         c.grpc = (struct grpc_call){ .reply = on_reply, .timeout_ms = client->timeout_ms };
-        if ((r = run(&c, request)) < 0)
+        if ((r = run(&c)) < 0)
                 return failed(&c, r, e);
-        if (!c.reply) {
-                error_set(e, EXIT_FAILED, "etcd %s at %s failed: the response is empty", name,
+        if (!c.reply.data) {
+                error_set(e, EXIT_FAILED, "etcd %s at %s failed: the response is empty", request.name,
                           client->endpoint);
                 return -EBADMSG;
         }
-        *ret_size = strlen(c.reply);
-        *ret = TAKE_PTR(c.reply);
+        if (ret)
+                *ret = (struct etcd_response){ TAKE_PTR(c.reply.data), c.reply.size };
         return 0;
 }
 
@@ -141,23 +137,23 @@ static bool on_tick(void *userdata) {
         return !c->idle || c->idle->run(c->idle->userdata);
 }
 
-int etcd_call_events(const struct etcd_client *client, const char *name, const json_t *request,
-                     unsigned timeout_ms, const struct etcd_idle *idle, struct error *e) {
-        struct call c = { .client = client, .name = name, .idle = idle };
+int etcd_call_events(const struct etcd_client *client, struct etcd_request request, unsigned timeout_ms,
+                     const struct etcd_idle *idle, struct error *e) {
+        CLEANUP(call_done) struct call c = { .client = client, .request = request, .idle = idle };
         int r;
 
         c.grpc = (struct grpc_call){ .reply = on_event,
                                      .timeout_ms = timeout_ms,
                                      .keep_open = true,
                                      .tick = client->cancel || idle ? on_tick : NULL };
-        r = run(&c, request);
+        r = run(&c);
         if (c.responses > 1)
                 return 1;
         if (r == -ECANCELED || (r == -ETIMEDOUT && c.responses == 1))
                 return 0;
         if (r < 0 && r != -EREMOTEIO)
                 return failed(&c, r, e);
-        error_set(e, EXIT_FAILED, "etcd %s at %s failed: %s", name, client->endpoint,
+        error_set(e, EXIT_FAILED, "etcd %s at %s failed: %s", request.name, client->endpoint,
                   *c.status.message ? c.status.message : "etcd closed the stream");
         return -EAGAIN; /* whether a key has changed is unknown */
 }
@@ -171,14 +167,15 @@ static int on_message(void *userdata, const uint8_t *data, size_t size) {
         return c->take_result;
 }
 
-int etcd_call_stream(const struct etcd_client *client, const char *name, const json_t *request,
-                     grpc_reply_fn take, void *userdata, struct error *e) {
-        struct call c = { .client = client, .name = name, .take = take, .userdata = userdata };
+int etcd_call_stream(const struct etcd_client *client, struct etcd_request request, grpc_reply_fn take,
+                     void *userdata, struct error *e) {
+        CLEANUP(call_done)
+        struct call c = { .client = client, .request = request, .take = take, .userdata = userdata };
         int r;
 
         c.grpc = (struct grpc_call){ .reply = on_message,
                                      .timeout_ms = client->timeout_ms,
                                      .limit_silence = true };
-        r = run(&c, request);
+        r = run(&c);
         return r == 0 || c.take_result < 0 ? r : failed(&c, r, e);
 }

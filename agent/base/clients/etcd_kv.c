@@ -2,142 +2,73 @@
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/etcd_reply.h"
 #include "agent/base/clients/etcd_tenant.h"
-#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
 #include <errno.h>
-#include <inttypes.h>
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
 
-static const char range_call[] = "kv/range", txn_call[] = "kv/txn", delete_call[] = "kv/deleterange";
+static const char range_call[] = "kv/range", txn_call[] = "kv/txn", grant_call[] = "lease/grant";
+
+/* Field numbers of RangeResponse, KeyValue, TxnResponse and LeaseGrantResponse. */
+enum { KVS = 2, KEY = 1, MOD_REVISION = 3, VALUE = 5, LEASE = 6, SUCCEEDED = 2, LEASE_ID = 2 };
 
 void etcd_value_done(struct etcd_value *v) {
-        if (v->data)
-                OPENSSL_cleanse(v->data, v->size);
-        free(v->data);
+        secret_free_bytes(v->data, v->size);
         *v = (struct etcd_value){ 0 };
 }
 
-/* Encodes bytes as base64, as etcd_pb.h requires. Returns NULL if out of memory. */
-static char *base64(const void *data, size_t size) {
-        char *text = malloc(4 * ((size + 2) / 3) + 1);
+/* Copies the KEY or the VALUE of a KeyValue. */
+static int read_bytes(const struct pb_value *kv, unsigned field, struct etcd_value *v, struct error *e) {
+        struct pb_value bytes = { 0 }; /* omitted if empty */
+        const struct pb_field fields[] = { { MOD_REVISION, .number = &v->revision },
+                                           { LEASE, .number = &v->lease },
+                                           { field, .data = &bytes },
+                                           { 0 } };
 
-        if (text)
-                EVP_EncodeBlock((unsigned char *)text, data, (int)size);
-        return text;
-}
-
-static int from_base64(const char *text, struct etcd_value *ret) {
-        size_t n = strlen(text), padding = 0;
-        unsigned char *data;
-
-        if (n % 4 || n > 4 * (size_t)ETCD_VALUE_MAX / 3)
-                return -EBADMSG;
-        while (padding < n && padding < 2 && text[n - 1 - padding] == '=')
-                padding++;
-        if (!(data = malloc(n / 4 * 3 + 1)))
-                return -ENOMEM;
-        if (EVP_DecodeBlock(data, (const unsigned char *)text, (int)n) != (int)(n / 4 * 3)) { /* whitespace */
-                free(data);
-                return -EBADMSG;
-        }
-        ret->size = n / 4 * 3 - padding;
-        data[ret->size] = '\0';
-        ret->data = (char *)data;
+        if (pb_read(pb_within(kv), fields) < 0 || v->revision == 0 || bytes.size > ETCD_VALUE_MAX)
+                return etcd_reply_malformed(range_call, e);
+        if (!(v->data = calloc(1, bytes.size + 1)))
+                return error_memory(e);
+        if (bytes.size)
+                memcpy(v->data, bytes.data, bytes.size);
+        v->size = bytes.size;
         return 0;
 }
 
-static int malformed(const char *call, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
-        return -EBADMSG;
-}
-
-static int read_value(const json_t *kv, struct etcd_value *v, struct error *e) {
-        const json_t *value = json_object_get(kv, "value"); /* omitted if the value is empty */
+int etcd_kv_parse_range(const void *body, size_t size, struct etcd_value *ret, struct error *e) {
+        struct pb_value kv = { 0 };
+        const struct pb_field fields[] = { { KVS, .data = &kv }, { 0 } };
+        struct etcd_header header;
+        struct etcd_value v;
         int r;
 
-        if (etcd_reply_u64(json_object_get(kv, "mod_revision"), &v->revision) < 0 || v->revision == 0 ||
-            etcd_reply_u64(json_object_get(kv, "lease"), &v->lease) < 0 || (value && !json_is_string(value)))
-                return malformed(range_call, e);
-        r = from_base64(json_text(kv, "value"), v);
-        return r == -EBADMSG ? malformed(range_call, e) : r;
-}
-
-int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        struct etcd_value v = { 0 };
-        const json_t *kvs;
-        int r;
-
-        if ((r = etcd_reply_open(range_call, body, size, &o, e)) < 0)
+        if ((r = etcd_reply_read(range_call, body, size, fields, &header, e)) < 0)
                 return r;
-        if (etcd_reply_u64(json_at(o, "header", "revision"), &v.at) < 0 ||
-            etcd_reply_u64(json_at(o, "header", "member_id"), &v.from) < 0)
-                return malformed(range_call, e);
-        kvs = json_object_get(o, "kvs");
-        if (!kvs || (json_is_array(kvs) && json_array_size(kvs) == 0)) {
-                *ret = v;
-                return 0;
-        }
-        if ((r = read_value(json_array_get(kvs, 0), &v, e)) < 0)
+        v = (struct etcd_value){ .at = header.revision, .from = header.member };
+        if (kv.is_data && (r = read_bytes(&kv, VALUE, &v, e)) < 0)
                 return r;
         *ret = v;
         return 0;
 }
 
-int etcd_kv_parse_txn(const char *body, size_t size, bool *ret_done, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        const json_t *succeeded;
-        int r;
+int etcd_kv_parse_txn(const void *body, size_t size, bool *ret_done, struct error *e) {
+        bool succeeded = false;
+        const struct pb_field fields[] = { { SUCCEEDED, .flag = &succeeded }, { 0 } };
+        struct etcd_header header;
 
-        if ((r = etcd_reply_open(txn_call, body, size, &o, e)) < 0)
-                return r;
-        succeeded = json_object_get(o, "succeeded"); /* omitted if false */
-        if (!json_is_object(json_object_get(o, "header")) || (succeeded && !json_is_boolean(succeeded)))
-                return malformed(txn_call, e);
-        *ret_done = json_is_true(succeeded);
+        if (etcd_reply_read(txn_call, body, size, fields, &header, e) < 0 || !header.present)
+                return etcd_reply_malformed(txn_call, e);
+        *ret_done = succeeded;
         return 0;
 }
 
-/* A key or prefix, translated to the cluster's prefix and encoded for etcd_pb.h. */
-struct range {
-        char *key64, *end64; /* end of a prefix range: the key with its last byte incremented */
-};
-
-static void range_done(struct range *x) {
-        free(x->key64);
-        free(x->end64);
-}
-
-static int range_of(const struct etcd_client *c, const char *key, struct range *ret, struct error *e) {
-        CLEANUP(freep) char *real = NULL;
-        int r = etcd_tenant_key(c, key, &real, e);
-        size_t n;
-
-        if (r < 0)
-                return r;
-        n = strlen(real);
-        ret->key64 = base64(real, n);
-        if (n)
-                real[n - 1]++;
-        ret->end64 = base64(real, n);
-        return ret->key64 && ret->end64 ? 0 : error_memory(e);
-}
-
 int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e) {
-        CLEANUP(range_done) struct range x = { 0 };
-        CLEANUP(jread_decref) json_t *request = NULL;
-        CLEANUP(freep) char *reply = NULL;
-        size_t size;
-        int r = range_of(c, key, &x, e);
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        CLEANUP(freep) char *real = NULL;
+        int r;
 
-        if (r < 0)
+        if ((r = etcd_tenant_key(c, key, &real, e)) < 0 ||
+            (r = etcd_call(c, etcd_pb_range((struct etcd_keys){ .key = real }, 0), &reply, e)) < 0)
                 return r;
-        request = json_pack("{s:s}", "key", x.key64);
-        if ((r = etcd_call(c, range_call, request, &reply, &size, e)) < 0)
-                return r;
-        r = etcd_kv_parse_range(reply, size, ret, e);
-        OPENSSL_cleanse(reply, size);
-        return r;
+        return etcd_kv_parse_range(reply.data, reply.size, ret, e);
 }
 
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
@@ -145,137 +76,116 @@ int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision,
         return etcd_put_over(c, key, &(struct etcd_value){ .revision = revision }, data, size, e);
 }
 
-static json_t *has_revision(const struct range *x, uint64_t revision) {
-        char text[24];
-
-        snprintf(text, sizeof text, "%" PRIu64, revision);
-        return json_pack("{s:s, s:s, s:s, s:s}", "target", "MOD", "result", "EQUAL", "key", x->key64,
-                         "mod_revision", text);
-}
-
-/* Takes `condition`, which may be NULL. */
+/* The key of `other` is already translated, or NULL. */
 static int put(const struct etcd_client *c, const char *key, const struct etcd_value *before,
-               json_t *condition, const void *data, size_t size, struct error *e) {
-        CLEANUP(freep) char *data64 = NULL, *reply = NULL;
-        CLEANUP(range_done) struct range x = { 0 };
-        CLEANUP(jread_decref) json_t *request = NULL, *also = condition;
-        char lease[24];
-        size_t reply_size;
-        bool done;
-        int r = range_of(c, key, &x, e);
+               struct etcd_unchanged other, const void *data, size_t size, struct error *e) {
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        CLEANUP(freep) char *real = NULL;
+        bool done = false;
+        int r = etcd_tenant_key(c, key, &real, e);
+        const struct etcd_unchanged own = { real, before->revision };
 
-        if (r < 0)
-                return r;
-        data64 = base64(data, size);
-        snprintf(lease, sizeof lease, "%" PRIu64, before->lease);
-        request = json_pack("{s:[o, O*], s:[{s:{s:s, s:s, s:s*}}]}", "compare",
-                            has_revision(&x, before->revision), also, "success", "request_put", "key",
-                            x.key64, "value", data64, "lease", before->lease ? lease : NULL);
-        r = etcd_call(c, txn_call, request, &reply, &reply_size, e);
-        if (data64)
-                OPENSSL_cleanse(data64, strlen(data64));
-        if (r < 0 || (r = etcd_kv_parse_txn(reply, reply_size, &done, e)) < 0)
+        if (r < 0 || (r = etcd_call(c, etcd_pb_put(own, other, before->lease, data, size), &reply, e)) < 0 ||
+            (r = etcd_kv_parse_txn(reply.data, reply.size, &done, e)) < 0)
                 return r;
         return done;
 }
 
 int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
                   const void *data, size_t size, struct error *e) {
-        return put(c, key, before, NULL, data, size, e);
+        return put(c, key, before, (struct etcd_unchanged){ 0 }, data, size, e);
 }
 
 int etcd_put_reply(const struct etcd_client *c, const char *key, const char *request_key,
                    const struct etcd_value *request, const char *text, struct error *e) {
-        CLEANUP(range_done) struct range x = { 0 };
-        json_t *unchanged;
-        int r = range_of(c, request_key, &x, e);
+        CLEANUP(freep) char *real = NULL;
+        int r = etcd_tenant_key(c, request_key, &real, e);
 
         if (r < 0)
                 return r;
-        if (!(unchanged = has_revision(&x, request->revision)))
-                return error_memory(e);
-        return put(c, key, &(struct etcd_value){ .lease = request->lease }, unchanged, text, strlen(text), e);
-}
-
-static int call_json(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,
-                     struct error *e) {
-        CLEANUP(freep) char *reply = NULL;
-        size_t size;
-        int r = etcd_call(c, call, request, &reply, &size, e);
-
-        return r < 0 ? r : etcd_reply_open(call, reply, size, ret, e);
+        return put(c, key, &(struct etcd_value){ .lease = request->lease },
+                   (struct etcd_unchanged){ real, request->revision }, text, strlen(text), e);
 }
 
 int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e) {
-        CLEANUP(jread_decref)
-        json_t *request = json_pack("{s:o}", "TTL", json_sprintf("%u", ttl_s)), *o = NULL;
-        int r = call_json(c, "lease/grant", request, &o, e);
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        const struct pb_field fields[] = { { LEASE_ID, .number = ret }, { 0 } };
+        int r = etcd_call(c, etcd_pb_lease_grant(ttl_s), &reply, e);
 
         if (r < 0)
                 return r;
-        return etcd_reply_u64(json_object_get(o, "ID"), ret) < 0 || !*ret ? malformed("lease/grant", e) : 0;
+        *ret = 0;
+        return pb_read(pb_in(reply.data, reply.size), fields) < 0 || !*ret
+                       ? etcd_reply_malformed(grant_call, e)
+                       : 0;
 }
 
 /* Reads at most `limit` keys with the prefix that follow the key `after`, or from the first key if
  * after->data is NULL. */
 static int read_page(const struct etcd_client *c, const char *prefix, const struct etcd_value *after,
-                     unsigned limit, json_t **ret, struct error *e) {
-        CLEANUP(freep) char *after64 = after->data ? base64(after->data, after->size + 1) : NULL;
-        CLEANUP(range_done) struct range x = { 0 };
-        CLEANUP(jread_decref) json_t *request = NULL;
-        int r = range_of(c, prefix, &x, e);
+                     unsigned limit, struct etcd_response *ret, struct error *e) {
+        CLEANUP(freep) char *real = NULL;
+        int r = etcd_tenant_key(c, prefix, &real, e);
+        const struct etcd_keys keys = { real, .is_prefix = true, .after = after->data,
+                                        .after_size = after->size };
 
-        if (r < 0)
-                return r;
-        request = json_pack("{s:s, s:s, s:o}", "key", after->data ? after64 : x.key64, "range_end", x.end64,
-                            "limit", json_sprintf("%u", limit));
-        return call_json(c, range_call, request, ret, e);
+        return r < 0 ? r : etcd_call(c, etcd_pb_range(keys, limit), ret, e);
 }
 
 int etcd_any(const struct etcd_client *c, const char *prefix, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        int r = read_page(c, prefix, &(struct etcd_value){ 0 }, 1, &o, e);
+        CLEANUP(etcd_response_done) struct etcd_response page = { 0 };
+        struct pb_value kv = { 0 };
+        const struct pb_field fields[] = { { KVS, .data = &kv }, { 0 } };
+        int r = read_page(c, prefix, &(struct etcd_value){ 0 }, 1, &page, e);
 
-        return r < 0 ? r : json_array_size(json_object_get(o, "kvs")) > 0;
+        if (r < 0)
+                return r;
+        return pb_read(pb_in(page.data, page.size), fields) < 0 ? etcd_reply_malformed(range_call, e)
+                                                                : kv.is_data;
+}
+
+enum { PAGE = 128 };
+
+/* Calls fn for each value of a page. *ret_last receives the last key if the page is full. */
+static int visit_page(struct pb_in page, etcd_value_fn fn, void *userdata, struct etcd_value *ret_last,
+                      struct error *e) {
+        struct pb_value kv;
+        int r;
+
+        for (unsigned n = 1; (r = pb_next_of(&page, KVS, &kv)) > 0; n++) {
+                CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+
+                if ((r = read_bytes(&kv, VALUE, &v, e)) < 0 || (r = fn(userdata, &v)) != 0)
+                        return r;
+                if (n == PAGE)
+                        return read_bytes(&kv, KEY, ret_last, e);
+        }
+        return r < 0 ? etcd_reply_malformed(range_call, e) : 0;
 }
 
 int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn, void *userdata,
               struct error *e) {
-        enum { PAGE = 128 };
         CLEANUP(etcd_value_done) struct etcd_value last = { 0 };
+        int r;
 
-        for (;;) {
-                CLEANUP(jread_decref) json_t *o = NULL;
-                int r = read_page(c, prefix, &last, PAGE, &o, e);
-                const json_t *kvs = json_object_get(o, "kvs");
+        do {
+                CLEANUP(etcd_response_done) struct etcd_response page = { 0 };
 
-                for (size_t i = 0; i < json_array_size(kvs) && r == 0; i++) {
-                        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-
-                        if ((r = read_value(json_array_get(kvs, i), &v, e)) == 0)
-                                r = fn(userdata, &v);
-                }
-                if (r != 0 || json_array_size(kvs) != PAGE)
+                if ((r = read_page(c, prefix, &last, PAGE, &page, e)) < 0)
                         return r;
                 etcd_value_done(&last);
-                if (from_base64(json_text(json_array_get(kvs, PAGE - 1), "key"), &last) < 0)
-                        return malformed(range_call, e);
-        }
+                r = visit_page(pb_in(page.data, page.size), fn, userdata, &last, e);
+        } while (r == 0 && last.data);
+        return r;
 }
 
 int etcd_watch_idle(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
                     const struct etcd_idle *idle, struct error *e) {
-        CLEANUP(range_done) struct range x = { 0 };
-        CLEANUP(jread_decref) json_t *request = NULL;
-        char start[24];
-        int r = range_of(c, prefix, &x, e);
+        CLEANUP(freep) char *real = NULL;
+        int r = etcd_tenant_key(c, prefix, &real, e);
+        const struct etcd_keys keys = { real, .is_prefix = true };
 
-        if (r < 0)
-                return r;
-        snprintf(start, sizeof start, "%" PRIu64, after + 1);
-        request = json_pack("{s:{s:s, s:s, s:s}}", "create_request", "key", x.key64, "range_end", x.end64,
-                            "start_revision", start);
-        return etcd_call_events(c, "watch", request, timeout_ms, idle, e);
+        return r < 0 ? r : etcd_call_events(c, etcd_pb_watch(keys, after + 1), timeout_ms, idle, e);
 }
 
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
@@ -293,14 +203,11 @@ int etcd_put_own(const struct etcd_client *c, const char *key, const char *text,
 }
 
 static int delete_range(const struct etcd_client *c, const char *key, bool is_prefix, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = NULL, *o = NULL;
-        CLEANUP(range_done) struct range x = { 0 };
-        int r = range_of(c, key, &x, e);
+        CLEANUP(freep) char *real = NULL;
+        int r = etcd_tenant_key(c, key, &real, e);
+        const struct etcd_keys keys = { real, .is_prefix = is_prefix };
 
-        if (r < 0)
-                return r;
-        request = json_pack("{s:s, s:s*}", "key", x.key64, "range_end", is_prefix ? x.end64 : NULL);
-        return call_json(c, delete_call, request, &o, e);
+        return r < 0 ? r : etcd_call(c, etcd_pb_delete(keys), NULL, e);
 }
 
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {

@@ -61,7 +61,7 @@ int etcd_delete(const struct etcd_client *c, const char *key, struct error *e);
 int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e);
 
 /* Parse the responses to kv/range and kv/txn. Pure. */
-int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, struct error *e);
-int etcd_kv_parse_txn(const char *body, size_t size, bool *ret_done, struct error *e);
+int etcd_kv_parse_range(const void *body, size_t size, struct etcd_value *ret, struct error *e);
+int etcd_kv_parse_txn(const void *body, size_t size, bool *ret_done, struct error *e);
 
 #endif

@@ -1,25 +1,7 @@
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
 #include <errno.h>
-#include <inttypes.h>
-
-/* Makes one call and takes ownership of `request`. ret may be NULL. */
-static int call_json(const struct etcd_client *c, const char *name, json_t *request, json_t **ret,
-                     struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        CLEANUP(freep) char *reply = NULL;
-        size_t size;
-        int r = etcd_call(c, name, request, &reply, &size, e);
-
-        json_decref(request);
-        return r < 0 ? r : etcd_reply_open(name, reply, size, ret ? ret : &o, e);
-}
-
-static json_t *u64(uint64_t v) {
-        return json_sprintf("%" PRIu64, v);
-}
 
 bool etcd_sends_snapshot(const struct etcd_client *c) {
         CLEANUP(freep) char *reply = NULL;
@@ -45,32 +27,37 @@ int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct e
 }
 
 int etcd_move_leader(const struct etcd_client *c, uint64_t to, struct error *e) {
-        return call_json(c, "maintenance/transfer-leadership", json_pack("{s:o}", "targetID", u64(to)), NULL,
-                         e);
+        return etcd_call(c, etcd_pb_move_leader(to), NULL, e);
 }
 
 int etcd_compact(const struct etcd_client *c, uint64_t revision, struct error *e) {
-        int r = call_json(c, "kv/compaction",
-                          json_pack("{s:o, s:b}", "revision", u64(revision), "physical", 1), NULL, e);
+        int r = etcd_call(c, etcd_pb_compact(revision), NULL, e);
 
         return r == -EALREADY ? 0 : r;
 }
 
 int etcd_defragment(const struct etcd_client *c, struct error *e) {
-        return call_json(c, "maintenance/defragment", json_object(), NULL, e);
+        return etcd_call(c, etcd_pb_defragment(), NULL, e);
 }
 
 /* Iterates over the alarms instead of the members, because the alarm of a removed member stays in effect. */
 int etcd_disarm_nospace(const struct etcd_client *c, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        int r = call_json(c, "maintenance/alarm",
-                          json_pack("{s:s, s:s}", "action", "GET", "alarm", "NOSPACE"), &o, e);
-        const json_t *alarms = json_object_get(o, "alarms");
+        enum { ALARMS = 2, MEMBER_ID = 1 };
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        struct pb_value alarm;
+        struct pb_in in;
+        int r = etcd_call(c, etcd_pb_nospace(ETCD_ALARM_GET, 0), &reply, e);
 
-        for (size_t i = 0; i < json_array_size(alarms) && r == 0; i++)
-                r = call_json(c, "maintenance/alarm",
-                              json_pack("{s:s, s:s, s:O*}", "action", "DEACTIVATE", "alarm", "NOSPACE",
-                                        "memberID", json_object_get(json_array_get(alarms, i), "memberID")),
-                              NULL, e);
-        return r;
+        if (r < 0)
+                return r;
+        for (in = pb_in(reply.data, reply.size); (r = pb_next_of(&in, ALARMS, &alarm)) > 0;) {
+                uint64_t member = 0;
+                const struct pb_field fields[] = { { MEMBER_ID, .number = &member }, { 0 } };
+
+                if ((r = pb_read(pb_within(&alarm), fields)) < 0)
+                        break;
+                if ((r = etcd_call(c, etcd_pb_nospace(ETCD_ALARM_DEACTIVATE, member), NULL, e)) < 0)
+                        return r;
+        }
+        return r < 0 ? etcd_reply_malformed("maintenance/alarm", e) : 0;
 }

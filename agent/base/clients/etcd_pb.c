@@ -1,325 +1,157 @@
+/* The field numbers are the same from etcd 3.4 to 3.7. */
 #include "agent/base/clients/etcd_pb.h"
-#include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
-#include <errno.h>
-#include <inttypes.h>
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
 
-enum kind { NUMBER, FLAG, WORD, TEXT, BYTES, MESSAGE };
+#define REQUEST(call, rpc) ((struct etcd_request){ .name = (call), .method = "/etcdserverpb." rpc })
 
-/* Field numbers of etcd's rpc.proto and kv.proto, the same from 3.4 to 3.7. */
-struct field {
-        const char *name;
-        unsigned number;
-        enum kind kind;
-        bool many;
-        const struct field *sub;  /* MESSAGE */
-        const char *const *words; /* WORD: enum names, indexed by value */
-};
-
-static const char *const results[] = { "EQUAL", "GREATER", "LESS", "NOT_EQUAL", NULL };
-static const char *const targets[] = { "VERSION", "CREATE", "MOD", "VALUE", "LEASE", NULL };
-
-#define END                                                                                                  \
-        { .name = NULL }
-static const struct field header[] = { { "cluster_id", 1, NUMBER, .many = false },
-                                       { "member_id", 2, NUMBER, .many = false },
-                                       { "revision", 3, NUMBER, .many = false },
-                                       { "raft_term", 4, NUMBER, .many = false },
-                                       END };
-static const struct field key_value[] = { { "key", 1, BYTES, .many = false },
-                                          { "create_revision", 2, NUMBER, .many = false },
-                                          { "mod_revision", 3, NUMBER, .many = false },
-                                          { "version", 4, NUMBER, .many = false },
-                                          { "value", 5, BYTES, .many = false },
-                                          { "lease", 6, NUMBER, .many = false },
-                                          END };
-static const struct field range[] = {
-        { "key", 1, BYTES, .many = false },       { "range_end", 2, BYTES, .many = false },
-        { "limit", 3, NUMBER, .many = false },    { "serializable", 7, FLAG, .many = false },
-        { "count_only", 9, FLAG, .many = false }, END
-};
-static const struct field range_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                            { "kvs", 2, MESSAGE, .many = true, .sub = key_value },
-                                            { "count", 4, NUMBER, .many = false },
-                                            END };
-static const struct field compare[] = { { "result", 1, WORD, .words = results },
-                                        { "target", 2, WORD, .words = targets },
-                                        { "key", 3, BYTES, .many = false },
-                                        { "mod_revision", 6, NUMBER, .many = false }, /* absent means 0 */
-                                        END };
-static const struct field put[] = { { "key", 1, BYTES, .many = false },
-                                    { "value", 2, BYTES, .many = false },
-                                    { "lease", 3, NUMBER, .many = false },
-                                    END };
-static const struct field operation[] = { { "request_put", 2, MESSAGE, .sub = put }, END };
-static const struct field txn[] = { { "compare", 1, MESSAGE, .many = true, .sub = compare },
-                                    { "success", 2, MESSAGE, .many = true, .sub = operation },
-                                    END };
-static const struct field txn_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                          { "succeeded", 2, FLAG, .many = false },
-                                          END };
-static const struct field grant[] = { { "TTL", 1, NUMBER, .many = false }, END };
-static const struct field grant_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                            { "ID", 2, NUMBER, .many = false },
-                                            END };
-static const struct field header_alone[] = { { "header", 1, MESSAGE, .sub = header }, END };
-static const struct field create[] = { { "key", 1, BYTES, .many = false },
-                                       { "range_end", 2, BYTES, .many = false },
-                                       { "start_revision", 3, NUMBER, .many = false },
-                                       END };
-static const struct field watch[] = { { "create_request", 1, MESSAGE, .sub = create }, END };
-static const struct field list[] = { { "linearizable", 1, FLAG, .many = false }, END };
-static const struct field member[] = {
-        { "ID", 1, NUMBER, .many = false },      { "name", 2, TEXT, .many = false },
-        { "peerURLs", 3, TEXT, .many = true },   { "clientURLs", 4, TEXT, .many = true },
-        { "isLearner", 5, FLAG, .many = false }, END
-};
-static const struct field list_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                           { "members", 2, MESSAGE, .many = true, .sub = member },
-                                           END };
-static const struct field add[] = { { "peerURLs", 1, TEXT, .many = true },
-                                    { "isLearner", 2, FLAG, .many = false },
-                                    END };
-static const struct field add_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                          { "member", 2, MESSAGE, .sub = member },
-                                          { "members", 3, MESSAGE, .many = true, .sub = member },
-                                          END };
-static const struct field member_id[] = { { "ID", 1, NUMBER, .many = false }, END };
-
-static const struct field none[] = { END };
-static const struct field status_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                             { "leader", 4, NUMBER, .many = false },
-                                             { "raftIndex", 5, NUMBER, .many = false },
-                                             { "raftAppliedIndex", 7, NUMBER, .many = false },
-                                             { "errors", 8, TEXT, .many = true },
-                                             { "isLearner", 10, FLAG, .many = false },
-                                             END };
-
-static const char *const actions[] = { "GET", "ACTIVATE", "DEACTIVATE", NULL };
-static const char *const alarms[] = { "NONE", "NOSPACE", NULL };
-static const struct field alarm_request[] = { { "action", 1, WORD, .words = actions },
-                                              { "memberID", 2, NUMBER, .many = false },
-                                              { "alarm", 3, WORD, .words = alarms },
-                                              END };
-static const struct field alarm_member[] = { { "memberID", 1, NUMBER, .many = false }, END };
-static const struct field alarm_reply[] = { { "header", 1, MESSAGE, .sub = header },
-                                            { "alarms", 2, MESSAGE, .many = true, .sub = alarm_member },
-                                            END };
-static const struct field compaction[] = { { "revision", 1, NUMBER, .many = false },
-                                           { "physical", 2, FLAG, .many = false },
-                                           END };
-static const struct field move_leader[] = { { "targetID", 1, NUMBER, .many = false }, END };
-
-static const struct call {
-        const char *name, *method;
-        const struct field *request, *reply;
-} calls[] = {
-        { "kv/range", "/etcdserverpb.KV/Range", range, range_reply },
-        { "kv/txn", "/etcdserverpb.KV/Txn", txn, txn_reply },
-        { "kv/deleterange", "/etcdserverpb.KV/DeleteRange", range, header_alone },
-        { "lease/grant", "/etcdserverpb.Lease/LeaseGrant", grant, grant_reply },
-        { "watch", "/etcdserverpb.Watch/Watch", watch, header_alone },
-        { "member/list", "/etcdserverpb.Cluster/MemberList", list, list_reply },
-        { "member/add", "/etcdserverpb.Cluster/MemberAdd", add, add_reply },
-        { "member/promote", "/etcdserverpb.Cluster/MemberPromote", member_id, header_alone },
-        { "member/remove", "/etcdserverpb.Cluster/MemberRemove", member_id, header_alone },
-        { "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", none, none }, /* streamed */
-        { "maintenance/status", "/etcdserverpb.Maintenance/Status", none, status_reply },
-        { "maintenance/alarm", "/etcdserverpb.Maintenance/Alarm", alarm_request, alarm_reply },
-        { "maintenance/defragment", "/etcdserverpb.Maintenance/Defragment", none, header_alone },
-        { "maintenance/transfer-leadership", "/etcdserverpb.Maintenance/MoveLeader", move_leader,
-          header_alone },
-        { "kv/compaction", "/etcdserverpb.KV/Compact", compaction, header_alone },
-};
-
-static const struct call *find_call(const char *name) {
-        for (size_t i = 0; i < ARRAY_SIZE(calls); i++)
-                if (!strcmp(calls[i].name, name))
-                        return &calls[i];
-        return NULL;
+static struct etcd_request with_number(struct etcd_request q, unsigned field, uint64_t value) {
+        pb_number(&q.message, field, value);
+        return q;
 }
 
-const char *etcd_pb_method(const char *call) {
-        const struct call *c = find_call(call);
-
-        return c ? c->method : NULL;
+static struct etcd_request as_read(struct etcd_request q) {
+        q.is_read = true;
+        return q;
 }
 
-/* ---- requests ---- */
+/* ---- keys ---- */
 
-static int write_message(const struct field *fields, const json_t *o, struct pb_out *out);
+/* Writes the fields with which RangeRequest, DeleteRangeRequest and WatchCreateRequest begin. */
+static void write_keys(struct pb_out *o, struct etcd_keys keys) {
+        enum { KEY = 1, RANGE_END = 2 };
 
-static int write_bytes(unsigned number, const char *base64, struct pb_out *out) {
-        size_t n = strlen(base64), padding = 0;
-        unsigned char *data = malloc(n / 4 * 3 + 1);
-        int size = data ? EVP_DecodeBlock(data, (const unsigned char *)base64, (int)n) : -1;
-
-        while (padding < n && padding < 2 && base64[n - 1 - padding] == '=')
-                padding++;
-        if (size >= 0)
-                pb_bytes(out, number, data, (size_t)size - padding);
-        if (data)
-                OPENSSL_cleanse(data, n / 4 * 3);
-        free(data);
-        return size < 0 ? -EINVAL : 0;
+        if (keys.after) /* a key with its NUL is the smallest key after it */
+                pb_bytes(o, KEY, keys.after, keys.after_size + 1);
+        else
+                pb_text(o, KEY, keys.key);
+        if (!keys.is_prefix || !*keys.key)
+                return;
+        pb_text(o, RANGE_END, keys.key);
+        if (!o->failed)
+                o->data[o->size - 1]++; /* the first key that lacks the prefix */
 }
 
-static int write_word(const struct field *f, const char *word, struct pb_out *out) {
-        for (unsigned i = 0; word && f->words[i]; i++)
-                if (!strcmp(f->words[i], word)) {
-                        pb_number(out, f->number, i);
-                        return 0;
-                }
-        return -EINVAL;
+struct etcd_request etcd_pb_range(struct etcd_keys keys, unsigned limit) {
+        enum { LIMIT = 3 };
+        struct etcd_request q = as_read(REQUEST("kv/range", "KV/Range"));
+
+        write_keys(&q.message, keys);
+        return with_number(q, LIMIT, limit);
 }
 
-static int write_value(const struct field *f, const json_t *v, struct pb_out *out) {
-        struct pb_out sub = { 0 };
-        uint64_t number;
-        int r;
+struct etcd_request etcd_pb_count(void) {
+        enum { KEY = 1, RANGE_END = 2, SERIALIZABLE = 7, COUNT_ONLY = 9 };
+        struct etcd_request q = as_read(REQUEST("kv/range", "KV/Range"));
 
-        switch (f->kind) {
-        case NUMBER:
-                if (etcd_reply_u64(v, &number) < 0)
-                        return -EINVAL;
-                pb_number(out, f->number, number);
-                return 0;
-        case FLAG:
-                pb_number(out, f->number, json_is_true(v));
-                return 0;
-        case WORD:
-                return write_word(f, json_string_value(v), out);
-        case BYTES:
-                return json_is_string(v) ? write_bytes(f->number, json_string_value(v), out) : -EINVAL;
-        case TEXT:
-                pb_text(out, f->number, json_string_value(v));
-                return 0;
-        case MESSAGE:
-                if ((r = write_message(f->sub, v, &sub)) == 0)
-                        pb_sub(out, f->number, &sub);
-                else
-                        pb_out_done(&sub);
-                return r;
-        }
-        return -EINVAL;
+        /* A NUL for both stands for all keys. */
+        pb_bytes(&q.message, KEY, "", 1);
+        pb_bytes(&q.message, RANGE_END, "", 1);
+        pb_number(&q.message, SERIALIZABLE, true);
+        return with_number(q, COUNT_ONLY, true);
 }
 
-static int write_field(const struct field *f, const json_t *v, struct pb_out *out) {
-        int r = 0;
+/* The omitted result is EQUAL, and an omitted revision is 0. */
+static void write_compare(struct pb_out *txn, struct etcd_unchanged condition) {
+        enum { TXN_COMPARE = 1, TARGET = 2, KEY = 3, MOD_REVISION = 6, TARGET_IS_MOD = 2 };
+        struct pb_out compare = { 0 };
 
-        if (!f->many)
-                return write_value(f, v, out);
-        for (size_t i = 0; i < json_array_size(v) && r == 0; i++)
-                r = write_value(f, json_array_get(v, i), out);
-        return r;
+        pb_number(&compare, TARGET, TARGET_IS_MOD);
+        pb_text(&compare, KEY, condition.key);
+        pb_number(&compare, MOD_REVISION, condition.revision);
+        pb_sub(txn, TXN_COMPARE, &compare);
 }
 
-static int write_message(const struct field *fields, const json_t *o, struct pb_out *out) {
-        size_t written = 0;
-        int r = 0;
+struct etcd_request etcd_pb_put(struct etcd_unchanged own, struct etcd_unchanged other, uint64_t lease,
+                                const void *data, size_t size) {
+        enum { TXN_SUCCESS = 2, REQUEST_PUT = 2, KEY = 1, VALUE = 2, LEASE = 3 };
+        struct etcd_request q = REQUEST("kv/txn", "KV/Txn");
+        struct pb_out put = { 0 }, operation = { 0 };
 
-        for (const struct field *f = fields; f->name && r == 0; f++) {
-                const json_t *v = json_object_get(o, f->name);
-
-                if (!v)
-                        continue;
-                r = write_field(f, v, out);
-                written++;
-        }
-        return r < 0 || written != json_object_size(o) ? -EINVAL : 0;
+        write_compare(&q.message, own);
+        if (other.key)
+                write_compare(&q.message, other);
+        pb_text(&put, KEY, own.key);
+        pb_bytes(&put, VALUE, data, size);
+        pb_number(&put, LEASE, lease);
+        pb_sub(&operation, REQUEST_PUT, &put);
+        pb_sub(&q.message, TXN_SUCCESS, &operation);
+        return q;
 }
 
-int etcd_pb_request(const char *call, const json_t *request, struct pb_out *out) {
-        const struct call *c = find_call(call);
+struct etcd_request etcd_pb_delete(struct etcd_keys keys) {
+        struct etcd_request q = REQUEST("kv/deleterange", "KV/DeleteRange");
 
-        return c ? write_message(c->request, request, out) : -EINVAL;
+        write_keys(&q.message, keys);
+        return q;
 }
 
-/* ---- responses ---- */
+struct etcd_request etcd_pb_watch(struct etcd_keys keys, uint64_t start_revision) {
+        enum { CREATE_REQUEST = 1, START_REVISION = 3 };
+        struct etcd_request q = REQUEST("watch", "Watch/Watch");
+        struct pb_out create = { 0 };
 
-static json_t *read_message(const struct field *fields, struct pb_in in);
-
-static json_t *read_bytes(const struct pb_value *v) {
-        char *text = malloc((v->size + 2) / 3 * 4 + 1);
-        json_t *o = NULL;
-
-        if (text) {
-                int n = EVP_EncodeBlock((unsigned char *)text, v->data, (int)v->size);
-
-                o = json_string(text);
-                OPENSSL_cleanse(text, (size_t)n);
-        }
-        free(text);
-        return o;
+        write_keys(&create, keys);
+        pb_number(&create, START_REVISION, start_revision);
+        pb_sub(&q.message, CREATE_REQUEST, &create);
+        return q;
 }
 
-/* Returns NULL if the wire type does not match the field, or a string is not valid UTF-8. */
-static json_t *read_value(const struct field *f, const struct pb_value *v) {
-        char number[24];
-
-        if (v->is_data != (f->kind == TEXT || f->kind == BYTES || f->kind == MESSAGE))
-                return NULL;
-        switch (f->kind) {
-        case NUMBER:
-                snprintf(number, sizeof number, "%" PRIu64, v->number);
-                return json_string(number);
-        case FLAG:
-                return json_boolean(v->number != 0);
-        case TEXT:
-                return json_stringn((const char *)v->data, v->size);
-        case BYTES:
-                return read_bytes(v);
-        case MESSAGE:
-                return read_message(f->sub, pb_within(v));
-        case WORD:
-                break;
-        }
-        return NULL;
+struct etcd_request etcd_pb_lease_grant(unsigned ttl_s) {
+        return with_number(REQUEST("lease/grant", "Lease/LeaseGrant"), 1, ttl_s);
 }
 
-static const struct field *find_field(const struct field *fields, unsigned number) {
-        for (; fields->name; fields++)
-                if (fields->number == number)
-                        return fields;
-        return NULL;
+struct etcd_request etcd_pb_compact(uint64_t revision) {
+        enum { REVISION = 1, PHYSICAL = 2 };
+        struct etcd_request q = REQUEST("kv/compaction", "KV/Compact");
+
+        pb_number(&q.message, REVISION, revision);
+        return with_number(q, PHYSICAL, true);
 }
 
-/* Takes ownership of `value`. */
-static int put_value(json_t *o, const struct field *f, json_t *value) {
-        json_t *array;
+/* ---- members ---- */
 
-        if (!value)
-                return -EBADMSG;
-        if (!f->many)
-                return json_object_set_new(o, f->name, value) < 0 ? -ENOMEM : 0;
-        if (!(array = json_object_get(o, f->name))) {
-                array = json_array();
-                if (json_object_set_new(o, f->name, array) < 0) {
-                        json_decref(value);
-                        return -ENOMEM;
-                }
-        }
-        return json_array_append_new(array, value) < 0 ? -ENOMEM : 0;
+struct etcd_request etcd_pb_member_list(bool linearizable) {
+        return with_number(as_read(REQUEST("member/list", "Cluster/MemberList")), 1, linearizable);
 }
 
-static json_t *read_message(const struct field *fields, struct pb_in in) {
-        CLEANUP(jread_decref) json_t *o = json_object();
-        struct pb_value v;
-        int r;
+struct etcd_request etcd_pb_member_add_learner(const char *peer_url) {
+        enum { PEER_URLS = 1, IS_LEARNER = 2 };
+        struct etcd_request q = REQUEST("member/add", "Cluster/MemberAdd");
 
-        while ((r = pb_next(&in, &v)) > 0) {
-                const struct field *f = find_field(fields, v.field);
-
-                if (f && put_value(o, f, read_value(f, &v)) < 0)
-                        return NULL;
-        }
-        return r < 0 ? NULL : TAKE_PTR(o);
+        pb_text(&q.message, PEER_URLS, peer_url);
+        return with_number(q, IS_LEARNER, true);
 }
 
-int etcd_pb_reply(const char *call, const void *data, size_t size, json_t **ret) {
-        const struct call *c = find_call(call);
+struct etcd_request etcd_pb_member_promote(uint64_t id) {
+        return with_number(REQUEST("member/promote", "Cluster/MemberPromote"), 1, id);
+}
 
-        return c && (*ret = read_message(c->reply, pb_in(data, size))) ? 0 : -EBADMSG;
+struct etcd_request etcd_pb_member_remove(uint64_t id) {
+        return with_number(REQUEST("member/remove", "Cluster/MemberRemove"), 1, id);
+}
+
+/* ---- maintenance ---- */
+
+struct etcd_request etcd_pb_status(void) {
+        return as_read(REQUEST("maintenance/status", "Maintenance/Status"));
+}
+
+struct etcd_request etcd_pb_snapshot(void) {
+        return REQUEST("maintenance/snapshot", "Maintenance/Snapshot");
+}
+
+struct etcd_request etcd_pb_defragment(void) {
+        return REQUEST("maintenance/defragment", "Maintenance/Defragment");
+}
+
+struct etcd_request etcd_pb_move_leader(uint64_t to) {
+        return with_number(REQUEST("maintenance/transfer-leadership", "Maintenance/MoveLeader"), 1, to);
+}
+
+struct etcd_request etcd_pb_nospace(enum etcd_alarm_action action, uint64_t member) {
+        enum { ACTION = 1, MEMBER_ID = 2, ALARM = 3, ALARM_IS_NOSPACE = 1 };
+        struct etcd_request q = REQUEST("maintenance/alarm", "Maintenance/Alarm");
+
+        pb_number(&q.message, ACTION, action);
+        pb_number(&q.message, MEMBER_ID, member);
+        return with_number(q, ALARM, ALARM_IS_NOSPACE);
 }

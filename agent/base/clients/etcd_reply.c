@@ -1,7 +1,6 @@
 #include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
+#include "agent/base/util/utf8.h"
 #include <errno.h>
-#include <inttypes.h>
 
 /* The gRPC status codes that etcd uses. */
 enum {
@@ -58,111 +57,114 @@ static int verdict_of(unsigned code, const char *text) {
         return -EIO;
 }
 
-static int malformed(const char *call, const char *what, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s: malformed response: %s", call, what);
-        return -EBADMSG;
-}
-
 int etcd_reply_error(const char *call, unsigned code, const char *message, struct error *e) {
         error_set(e, EXIT_FAILED, "etcd %s: %s (code %u)", call, *message ? message : "no reason given",
                   code);
         return verdict_of(code, message);
 }
 
-int etcd_reply_u64(const json_t *v, uint64_t *ret) {
-        const char *s = json_string_value(v);
-        char *end;
-
-        *ret = 0;
-        if (!v)
-                return 0;
-        if (json_is_integer(v) && json_integer_value(v) >= 0) {
-                *ret = (uint64_t)json_integer_value(v);
-                return 0;
-        }
-        if (!s || *s < '0' || *s > '9')
-                return -EBADMSG;
-        errno = 0;
-        *ret = strtoull(s, &end, 10);
-        return errno || *end ? -EBADMSG : 0;
+int etcd_reply_malformed(const char *call, struct error *e) {
+        error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
+        return -EBADMSG;
 }
 
-static int read_string(const json_t *v, char *ret, size_t size) {
-        *ret = '\0';
-        if (!v)
-                return 0;
-        if (!json_is_string(v) || json_string_length(v) >= size)
-                return -EBADMSG;
-        memcpy(ret, json_string_value(v), json_string_length(v) + 1);
+int etcd_reply_header(const void *body, size_t size, struct etcd_header *ret) {
+        struct pb_value header = { 0 };
+        const struct pb_field outer[] = { { 1, .data = &header }, { 0 } };
+        const struct pb_field inner[] = { { 1, .number = &ret->cluster },
+                                          { 2, .number = &ret->member },
+                                          { 3, .number = &ret->revision },
+                                          { 0 } };
+        const int r = pb_read(pb_in(body, size), outer);
+
+        *ret = (struct etcd_header){ .present = header.is_data };
+        return r < 0 ? r : pb_read(pb_within(&header), inner);
+}
+
+int etcd_reply_read(const char *call, const void *body, size_t size, const struct pb_field *fields,
+                    struct etcd_header *ret, struct error *e) {
+        if (etcd_reply_header(body, size, ret) < 0 || pb_read(pb_in(body, size), fields) < 0)
+                return etcd_reply_malformed(call, e);
         return 0;
 }
 
-static int read_first(const json_t *v, char *ret, size_t size) {
-        *ret = '\0';
-        if (v && !json_is_array(v))
-                return -EBADMSG;
-        return read_string(json_array_get(v, 0), ret, size);
+bool etcd_reply_is_text(const struct pb_value *v) {
+        return !memchr(v->data, '\0', v->size) && utf8_span((const char *)v->data, v->size) == v->size;
 }
 
-static int read_member(const json_t *o, struct etcd_member *m) {
-        const json_t *learner = json_object_get(o, "isLearner");
+/* ---- members ---- */
+
+/* Copies the first occurrence of a string. Does not truncate it, because a shortened URL is another URL. */
+static int read_first(struct pb_in in, unsigned field, char *out, size_t size) {
+        struct pb_value v;
         int r;
 
-        if (!json_is_object(o) || (learner && !json_is_boolean(learner)))
-                return -EBADMSG;
-        m->learner = json_is_true(learner);
-        if ((r = etcd_reply_u64(json_object_get(o, "ID"), &m->id)) < 0 ||
-            (r = read_string(json_object_get(o, "name"), m->name, sizeof m->name)) < 0 ||
-            (r = read_first(json_object_get(o, "peerURLs"), m->peer_url, sizeof m->peer_url)) < 0)
-                return r;
-        return read_first(json_object_get(o, "clientURLs"), m->client_url, sizeof m->client_url);
-}
-
-static int read_members(const json_t *list, struct etcd_members *ret) {
-        *ret = (struct etcd_members){ 0 };
-        if (!list)
-                return 0;
-        if (!json_is_array(list) || json_array_size(list) > ETCD_MAX_MEMBERS)
-                return -EBADMSG;
-        for (size_t i = 0; i < json_array_size(list); i++)
-                if (read_member(json_array_get(list, i), &ret->v[i]) < 0)
+        for (bool first = true; (r = pb_next_of(&in, field, &v)) > 0; first = false) {
+                if (!etcd_reply_is_text(&v) || (first && v.size >= size))
                         return -EBADMSG;
-        ret->n = json_array_size(list);
-        return 0;
+                if (first)
+                        snprintf(out, size, "%.*s", (int)v.size, (const char *)v.data);
+        }
+        return r;
 }
 
-int etcd_reply_open(const char *call, const char *body, size_t size, json_t **ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = jread_parse(body, size);
+static int read_member(struct pb_in in, struct etcd_member *m) {
+        enum { ID = 1, NAME = 2, PEER_URLS = 3, CLIENT_URLS = 4, IS_LEARNER = 5 };
+        const struct pb_field fields[] = { { ID, .number = &m->id },
+                                           { IS_LEARNER, .flag = &m->learner },
+                                           { 0 } };
+        int r;
 
-        *ret = NULL;
-        if (!json_is_object(o))
-                return malformed(call, o ? "not a JSON object" : "not valid JSON", e);
-        *ret = TAKE_PTR(o);
-        return 0;
-}
-
-int etcd_reply_parse(const char *call, const char *body, size_t size, struct etcd_members *ret,
-                     uint64_t *ret_member, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-        const json_t *member;
-        struct etcd_members members;
-        uint64_t id;
-        int r = etcd_reply_open(call, body, size, &o, e);
-
-        if (r < 0)
+        if ((r = pb_read(in, fields)) < 0 || (r = read_first(in, NAME, m->name, sizeof m->name)) < 0 ||
+            (r = read_first(in, PEER_URLS, m->peer_url, sizeof m->peer_url)) < 0)
                 return r;
-        member = json_object_get(o, "member");
-        if (member && !json_is_object(member))
-                return malformed(call, "\"member\" is not an object", e);
-        if (etcd_reply_u64(json_object_get(member, "ID"), &id) < 0)
-                return malformed(call, "\"member\" has no valid ID", e);
-        if (read_members(json_object_get(o, "members"), &members) < 0)
-                return malformed(call, "\"members\" is not a valid member list, or is too large", e);
-        if (etcd_reply_u64(json_at(o, "header", "member_id"), &members.from) < 0)
-                return malformed(call, "the header has no valid member_id", e);
+        return read_first(in, CLIENT_URLS, m->client_url, sizeof m->client_url);
+}
+
+static int read_members(const char *call, const void *body, size_t size, unsigned field,
+                        struct etcd_members *ret, struct error *e) {
+        struct etcd_members members = { 0 };
+        struct pb_in in = pb_in(body, size);
+        struct etcd_header header;
+        struct pb_value v;
+        int r;
+
+        if (etcd_reply_header(body, size, &header) < 0)
+                return etcd_reply_malformed(call, e);
+        while ((r = pb_next_of(&in, field, &v)) > 0)
+                if (members.n == ETCD_MAX_MEMBERS || read_member(pb_within(&v), &members.v[members.n++]) < 0)
+                        break;
+        if (r != 0) {
+                error_set(e, EXIT_FAILED,
+                          "etcd %s: malformed response: \"members\" is not a valid member list, or is too "
+                          "large",
+                          call);
+                return -EBADMSG;
+        }
+        members.from = header.member;
         if (ret)
                 *ret = members;
-        if (ret_member)
-                *ret_member = id;
+        return 0;
+}
+
+int etcd_reply_member_list(const void *body, size_t size, struct etcd_members *ret, struct error *e) {
+        enum { MEMBERS = 2 };
+
+        return read_members("member/list", body, size, MEMBERS, ret, e);
+}
+
+int etcd_reply_member_add(const void *body, size_t size, struct etcd_members *ret, uint64_t *ret_id,
+                          struct error *e) {
+        enum { MEMBER = 2, MEMBERS = 3 };
+        struct pb_value member = { 0 };
+        const struct pb_field fields[] = { { MEMBER, .data = &member }, { 0 } };
+        struct etcd_member added = { 0 };
+        int r;
+
+        if (pb_read(pb_in(body, size), fields) < 0 || read_member(pb_within(&member), &added) < 0)
+                return etcd_reply_malformed("member/add", e);
+        if ((r = read_members("member/add", body, size, MEMBERS, ret, e)) < 0)
+                return r;
+        *ret_id = added.id;
         return 0;
 }

@@ -1,9 +1,7 @@
 #include "agent/base/clients/etcd_scan.h"
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/pb.h"
-#include "agent/base/common/jread.h"
 #include <errno.h>
-#include <openssl/evp.h>
 
 /* Field numbers of RangeResponse, ResponseHeader and KeyValue. */
 enum { HEADER = 1, KVS = 2, MORE = 3, COUNT = 4, REVISION = 3, KEY = 1, VALUE = 5 };
@@ -60,28 +58,14 @@ static int on_reply(void *userdata, const uint8_t *data, size_t size) {
         return etcd_scan_parse(data, size, p->scan, p->fn, p->userdata);
 }
 
-static json_t *base64(const char *data, size_t size) {
-        char text[4 * (ETCD_SCAN_KEY + 2) / 3 + 4];
-
-        EVP_EncodeBlock((uint8_t *)text, (const uint8_t *)data, (int)size);
-        return json_string(text);
-}
-
 static int ask(const struct etcd_client *c, const char *prefix, struct page *p, struct error *e) {
         const struct etcd_scan *s = p->scan;
-        CLEANUP(jread_decref) json_t *request = NULL;
-        char end[ETCD_SCAN_KEY];
-        const size_t n = strlen(prefix);
+        const struct etcd_keys keys = { prefix, .is_prefix = true, .after = *s->after ? s->after : NULL,
+                                        .after_size = strlen(s->after) };
 
-        if (n == 0 || n >= sizeof end)
+        if (!*prefix || strlen(prefix) >= ETCD_SCAN_KEY)
                 return error_file(e, -EINVAL, NULL, "invalid prefix of etcd keys: \"%.100s\"", prefix);
-        memcpy(end, prefix, n + 1);
-        end[n - 1]++;
-        /* A key with its NUL is the smallest key after it. */
-        request = json_pack("{s:o, s:o, s:o}", "key",
-                            *s->after ? base64(s->after, strlen(s->after) + 1) : base64(prefix, n),
-                            "range_end", base64(end, n), "limit", json_sprintf("%u", s->page));
-        return etcd_call_stream(c, "kv/range", request, on_reply, p, e);
+        return etcd_call_stream(c, etcd_pb_range(keys, s->page), on_reply, p, e);
 }
 
 int etcd_scan_page(const struct etcd_client *c, const char *prefix, struct etcd_scan *s, etcd_scan_fn fn,

@@ -1,7 +1,6 @@
 #include "agent/base/clients/etcd_snapshot.h"
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -9,27 +8,18 @@
 enum { REMAINING = 2, BLOB = 3 }; /* fields of SnapshotResponse */
 
 int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct error *e) {
-        static const char call[] = "kv/range", all[] = "AA=="; /* from the first key to the last */
-        CLEANUP(jread_decref)
-        json_t *request = json_pack("{s:s, s:s, s:b, s:b}", "key", all, "range_end", all, "serializable", 1,
-                                    "count_only", 1);
-        CLEANUP(jread_decref) json_t *o = NULL;
-        CLEANUP(freep) char *reply = NULL;
-        const json_t *header;
-        size_t size;
-        int r;
+        enum { COUNT = 4 };
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        uint64_t keys = 0;
+        const struct pb_field fields[] = { { COUNT, .number = &keys }, { 0 } };
+        struct etcd_header header;
+        int r = etcd_call(c, etcd_pb_count(), &reply, e);
 
-        if ((r = etcd_call(c, call, request, &reply, &size, e)) < 0 ||
-            (r = etcd_reply_open(call, reply, size, &o, e)) < 0)
+        if (r < 0)
                 return r;
-        header = json_object_get(o, "header");
-        if (etcd_reply_u64(json_object_get(header, "cluster_id"), &ret->cluster) < 0 ||
-            etcd_reply_u64(json_object_get(header, "member_id"), &ret->member) < 0 ||
-            etcd_reply_u64(json_object_get(header, "revision"), &ret->revision) < 0 ||
-            etcd_reply_u64(json_object_get(o, "count"), &ret->keys) < 0 || !ret->revision) {
-                error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
-                return -EBADMSG;
-        }
+        if (etcd_reply_read("kv/range", reply.data, reply.size, fields, &header, e) < 0 || !header.revision)
+                return etcd_reply_malformed("kv/range", e);
+        *ret = (struct etcd_store){ header.cluster, header.member, header.revision, keys };
         return 0;
 }
 
@@ -101,13 +91,12 @@ bool etcd_transfer_whole(struct etcd_transfer *t) {
 }
 
 int etcd_snapshot(const struct etcd_client *c, const struct etcd_snapshot_to *to, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = json_object();
         CLEANUP(etcd_transfer_freep) struct etcd_transfer *t = NULL;
         int r = etcd_transfer_new(to, &t);
 
         if (r < 0)
                 return error_memory(e);
-        r = etcd_call_stream(c, "maintenance/snapshot", request, etcd_transfer_take, t, e);
+        r = etcd_call_stream(c, etcd_pb_snapshot(), etcd_transfer_take, t, e);
         if (r != -EBADMSG && (r < 0 || etcd_transfer_whole(t)))
                 return r;
         error_set(e, EXIT_FAILED,

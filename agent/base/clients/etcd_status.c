@@ -1,7 +1,6 @@
 #include "agent/base/clients/etcd_status.h"
 #include "agent/base/clients/etcd_call.h"
 #include "agent/base/clients/etcd_reply.h"
-#include "agent/base/common/jread.h"
 #include <errno.h>
 #include <inttypes.h>
 
@@ -12,45 +11,49 @@ static const char call_name[] = "maintenance/status";
  * receiving a snapshot, lags further. */
 enum { MAX_LAG = 5000 };
 
-static void read_errors(const json_t *errors, struct etcd_status *s) {
-        for (size_t i = 0; i < json_array_size(errors); i++) {
-                const char *text = json_string_value(json_array_get(errors, i));
+/* Field numbers of StatusResponse. */
+enum { LEADER = 4, RAFT_INDEX = 5, RAFT_APPLIED_INDEX = 7, ERRORS = 8, IS_LEARNER = 10 };
 
-                if (text && strstr(text, "NOSPACE"))
+static int read_errors(struct pb_in in, struct etcd_status *s) {
+        struct pb_value v;
+        int r;
+
+        while ((r = pb_next_of(&in, ERRORS, &v)) > 0) {
+                if (!etcd_reply_is_text(&v))
+                        return -EBADMSG;
+                if (memmem(v.data, v.size, "NOSPACE", strlen("NOSPACE")))
                         s->full = true;
                 else if (!*s->problem)
-                        snprintf(s->problem, sizeof s->problem, "%s",
-                                 text && *text ? text : "an alarm is raised");
+                        snprintf(s->problem, sizeof s->problem, "%.*s%s", (int)v.size, (const char *)v.data,
+                                 v.size ? "" : "an alarm is raised");
         }
+        return r;
 }
 
-int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
+int etcd_status_parse(const void *body, size_t size, struct etcd_status *ret, struct error *e) {
         struct etcd_status s = { 0 };
-        int r = etcd_reply_open(call_name, body, size, &o, e);
+        const struct pb_field fields[] = { { LEADER, .number = &s.leader },
+                                           { RAFT_INDEX, .number = &s.committed },
+                                           { RAFT_APPLIED_INDEX, .number = &s.applied },
+                                           { IS_LEARNER, .flag = &s.learner },
+                                           { 0 } };
+        struct etcd_header header;
+        int r = etcd_reply_read(call_name, body, size, fields, &header, e);
 
         if (r < 0)
                 return r;
-        if (etcd_reply_u64(json_at(o, "header", "member_id"), &s.id) < 0 ||
-            etcd_reply_u64(json_object_get(o, "leader"), &s.leader) < 0 ||
-            etcd_reply_u64(json_object_get(o, "raftIndex"), &s.committed) < 0 ||
-            etcd_reply_u64(json_object_get(o, "raftAppliedIndex"), &s.applied) < 0 || !s.committed) {
-                error_set(e, EXIT_FAILED, "etcd %s: malformed response", call_name);
-                return -EBADMSG;
-        }
-        s.learner = json_flag(o, "isLearner");
-        read_errors(json_object_get(o, "errors"), &s);
+        if (!s.committed || read_errors(pb_in(body, size), &s) < 0)
+                return etcd_reply_malformed(call_name, e);
+        s.id = header.member;
         *ret = s;
         return 0;
 }
 
 int etcd_status(const struct etcd_client *c, struct etcd_status *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *request = json_object();
-        CLEANUP(freep) char *reply = NULL;
-        size_t size;
-        int r = etcd_call(c, call_name, request, &reply, &size, e);
+        CLEANUP(etcd_response_done) struct etcd_response reply = { 0 };
+        int r = etcd_call(c, etcd_pb_status(), &reply, e);
 
-        return r < 0 ? r : etcd_status_parse(reply, size, ret, e);
+        return r < 0 ? r : etcd_status_parse(reply.data, reply.size, ret, e);
 }
 
 bool etcd_status_in_sync(const struct etcd_status *s, uint64_t leader, uint64_t committed,

@@ -175,6 +175,38 @@ int pb_find(struct pb_in in, unsigned field, struct pb_value *ret) {
         return r < 0 ? r : found;
 }
 
+int pb_next_of(struct pb_in *in, unsigned field, struct pb_value *ret) {
+        int r;
+
+        while ((r = pb_next(in, ret)) > 0)
+                if (ret->field == field)
+                        return ret->is_data ? 1 : -EBADMSG;
+        return r;
+}
+
+static int store(const struct pb_field *f, const struct pb_value *v) {
+        if (v->is_data != (f->data != NULL))
+                return -EBADMSG;
+        if (f->data)
+                *f->data = *v;
+        else if (f->flag)
+                *f->flag = v->number != 0;
+        else
+                *f->number = v->number;
+        return 0;
+}
+
+int pb_read(struct pb_in in, const struct pb_field *fields) {
+        struct pb_value v;
+        int r;
+
+        while ((r = pb_next(&in, &v)) > 0)
+                for (const struct pb_field *f = fields; f->field; f++)
+                        if (f->field == v.field && store(f, &v) < 0)
+                                return -EBADMSG;
+        return r;
+}
+
 int pb_copy_text(const struct pb_value *v, char **ret) {
         char *text;
 

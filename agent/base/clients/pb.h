@@ -1,7 +1,7 @@
-/* The protocol buffers wire format, as far as the gRPC interfaces of container runtimes need it: varints,
+/* The protocol buffers wire format, as far as etcd and the container runtimes need it: varints,
  * strings, bytes and nested messages. Field numbers come from the interfaces' public definitions. Unknown
  * fields, including fixed-width ones, are skipped as the format requires. The code is not generated:
- * triarch needs about forty fields of twenty messages, and a generator with its runtime and output would
+ * triarch needs only a few fields of each message, and a generator with its runtime and output would
  * be many times larger. */
 #ifndef AGENT_CLIENTS_PB_H
 #define AGENT_CLIENTS_PB_H
@@ -53,6 +53,20 @@ int pb_next(struct pb_in *in, struct pb_value *ret);
 /* Finds the first field with this number, and validates the rest of the message. Returns 1, 0 if there is
  * no such field, or -EBADMSG. */
 int pb_find(struct pb_in in, unsigned field, struct pb_value *ret);
+/* Reads the next occurrence of a repeated string or message. Returns what pb_next() does. */
+int pb_next_of(struct pb_in *in, unsigned field, struct pb_value *ret);
+
+/* A row of a table for pb_read(), with exactly one target. A table ends with { 0 }. */
+struct pb_field {
+        unsigned field;
+        uint64_t *number;
+        bool *flag;
+        struct pb_value *data; /* string, bytes or message */
+};
+/* Reads the table's fields into their targets. The last occurrence wins, and an absent field leaves its
+ * target unchanged. Returns 0, or -EBADMSG if the message is invalid or a field has the wrong wire type. */
+int pb_read(struct pb_in in, const struct pb_field *fields);
+
 /* Stores a NUL-terminated copy of a string in *ret and frees the previous value, so the last occurrence
  * wins. Returns 0, -EBADMSG if the value contains a NUL or is not length-delimited, or -ENOMEM. */
 int pb_copy_text(const struct pb_value *v, char **ret);

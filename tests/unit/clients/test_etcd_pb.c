@@ -1,101 +1,73 @@
-/* etcd's gRPC interface in its JSON mapping: bytes as etcd 3.4 sent and took them. */
+/* The requests to etcd, byte for byte. */
 #include "agent/base/clients/etcd_pb.h"
-#include "agent/base/common/jread.h"
-#include <errno.h>
+#include "tests/unit/wire_bytes.h"
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
 
-static void expect_request(const char *call, const char *json, const void *bytes, size_t size) {
-        CLEANUP(jread_decref) json_t *o = json_loads(json, 0, NULL);
-        CLEANUP(pb_out_done) struct pb_out out = { 0 };
+enum { WRITE, READ };
 
-        assert_int_equal(etcd_pb_request(call, o, &out), 0);
-        assert_int_equal(out.size, size);
+static void expect(struct etcd_request q, const char *method, bool is_read, const void *bytes, size_t size) {
+        assert_memory_equal(q.method, "/etcdserverpb.", 14);
+        assert_string_equal(q.method + 14, method);
+        assert_int_equal(q.is_read, is_read);
+        assert_int_equal(q.message.size, size);
         if (size)
-                assert_memory_equal(out.data, bytes, size);
+                assert_memory_equal(q.message.data, bytes, size);
+        pb_out_done(&q.message);
 }
 
-static void expect_reply(const char *call, const void *bytes, size_t size, const char *json) {
-        CLEANUP(jread_decref) json_t *o = NULL, *want = json_loads(json, 0, NULL);
+static void test_keys(void **) {
+        const struct etcd_keys one = { .key = "/a" }, all = { "/a", .is_prefix = true };
+        const struct etcd_keys rest = { "/a", .is_prefix = true, .after = "/ax", .after_size = 3 };
 
-        assert_non_null(want);
-        assert_int_equal(etcd_pb_reply(call, bytes, size, &o), 0);
-        assert_true(json_equal(o, want));
+        expect(etcd_pb_range(one, 0), "KV/Range", READ, BYTES("\x0a\x02/a"));
+        expect(etcd_pb_range(rest, 8), "KV/Range", READ, BYTES("\x0a\x04/ax\0\x12\x02/b\x18\x08"));
+        expect(etcd_pb_count(), "KV/Range", READ, BYTES("\x0a\x01\0\x12\x01\0\x38\x01\x48\x01"));
+        expect(etcd_pb_delete(one), "KV/DeleteRange", WRITE, BYTES("\x0a\x02/a"));
+        expect(etcd_pb_delete(all), "KV/DeleteRange", WRITE, BYTES("\x0a\x02/a\x12\x02/b"));
+        expect(etcd_pb_watch(all, 300), "Watch/Watch", WRITE,
+               BYTES("\x0a\x0b\x0a\x02/a\x12\x02/b\x18\xac\x02"));
+        expect(etcd_pb_compact(7), "KV/Compact", WRITE, BYTES("\x08\x07\x10\x01"));
+        expect(etcd_pb_lease_grant(60), "Lease/LeaseGrant", WRITE, BYTES("\x08\x3c"));
 }
 
-#define BYTES(text) text, sizeof(text) - 1
+/* The revision 0, which stands for a missing key, is omitted. */
+static void test_put(void **) {
+        const struct etcd_unchanged none = { 0 }, old = { "/a", 7 }, missing = { "/b", 0 };
 
-static void test_requests(void **state) {
-        (void)state;
-        expect_request("kv/range", "{\"key\": \"L2E=\"}", BYTES("\x0a\x02/a"));
-        expect_request("member/list", "{\"linearizable\": true}", BYTES("\x08\x01"));
-        expect_request("watch",
-                       "{\"create_request\": {\"key\": \"L2E=\", \"range_end\": \"L2I=\", "
-                       "\"start_revision\": \"300\"}}",
-                       BYTES("\x0a\x0b\x0a\x02/a\x12\x02/b\x18\xac\x02"));
-        /* If the last change was number 7: x. A number of 0, which stands for "there is none", is left out.
-         */
-        expect_request("kv/txn",
-                       "{\"compare\": [{\"target\": \"MOD\", \"result\": \"EQUAL\", \"key\": \"L2E=\", "
-                       "\"mod_revision\": \"7\"}], \"success\": [{\"request_put\": {\"key\": \"L2E=\", "
-                       "\"value\": \"eA==\"}}]}",
-                       BYTES("\x0a\x08\x10\x02\x1a\x02/a\x30\x07\x12\x09\x12\x07\x0a\x02/a\x12\x01x"));
+        expect(etcd_pb_put(old, none, 0, "x", 1), "KV/Txn", WRITE,
+               BYTES("\x0a\x08\x10\x02\x1a\x02/a\x30\x07\x12\x09\x12\x07\x0a\x02/a\x12\x01x"));
+        expect(etcd_pb_put(missing, old, 5, "", 1), "KV/Txn", WRITE,
+               BYTES("\x0a\x06\x10\x02\x1a\x02/b\x0a\x08\x10\x02\x1a\x02/a\x30\x07"
+                     "\x12\x0b\x12\x09\x0a\x02/b\x12\x01\0\x18\x05"));
 }
 
-static void test_replies(void **state) {
-        (void)state;
-        expect_reply(
-                "kv/range",
-                BYTES("\x0a\x04\x10\x05\x18\x09\x12\x0a\x0a\x02/a\x18\x07\x2a\x02\x00\xff\x20\x01"),
-                "{\"header\": {\"member_id\": \"5\", \"revision\": \"9\"}, \"kvs\": [{\"key\": \"L2E=\", "
-                "\"mod_revision\": \"7\", \"value\": \"AP8=\"}], \"count\": \"1\"}");
-        expect_reply("kv/txn", BYTES("\x0a\x02\x18\x09\x10\x01"),
-                     "{\"header\": {\"revision\": \"9\"}, \"succeeded\": true}");
-        expect_reply(
-                "member/list",
-                BYTES("\x12\x17\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x01n\x1a\x03u:1\x1a\x02u2"),
-                "{\"members\": [{\"ID\": \"18446744073709551615\", \"name\": \"n\", "
-                "\"peerURLs\": [\"u:1\", \"u2\"]}]}");
+static void test_members(void **) {
+        expect(etcd_pb_member_list(true), "Cluster/MemberList", READ, BYTES("\x08\x01"));
+        expect(etcd_pb_member_list(false), "Cluster/MemberList", READ, BYTES(""));
+        expect(etcd_pb_member_add_learner("u"), "Cluster/MemberAdd", WRITE, BYTES("\x0a\x01u\x10\x01"));
+        expect(etcd_pb_member_promote(UINT64_MAX), "Cluster/MemberPromote", WRITE, BYTES("\x08" VARINT_MAX));
+        expect(etcd_pb_member_remove(5), "Cluster/MemberRemove", WRITE, BYTES("\x08\x05"));
 }
 
-/* Of an etcd 3.4 without a leader, and of a learner. */
-static void test_status(void **state) {
-        (void)state;
-        expect_request("maintenance/status", "{}", BYTES(""));
-        expect_reply(
-                "maintenance/status",
-                BYTES("\x0a\x02\x10\x05\x12\x06"
-                      "3.4.23\x18\x80\x01\x28\x09\x30\x02\x38\x08\x42\x09no leader\x50\x01"),
-                "{\"header\": {\"member_id\": \"5\"}, \"raftIndex\": \"9\", \"raftAppliedIndex\": \"8\", "
-                "\"errors\": [\"no leader\"], \"isLearner\": true}");
-}
-
-static void test_what_is_none(void **state) {
-        static const char unknown[] = "{\"key\": \"L2E=\", \"revision\": 1}", text[] = "{\"key\": \"*\"}";
-        CLEANUP(jread_decref) json_t *a = json_loads(unknown, 0, NULL), *b = json_loads(text, 0, NULL);
-        CLEANUP(pb_out_done) struct pb_out out = { 0 };
-        json_t *o = NULL;
-
-        (void)state;
-        assert_null(etcd_pb_method("member/update"));
-        assert_string_equal(etcd_pb_method("kv/range"), "/etcdserverpb.KV/Range");
-        assert_int_equal(etcd_pb_request("kv/range", a, &out), -EINVAL);
-        assert_int_equal(etcd_pb_request("kv/range", b, &out), -EINVAL);
-        assert_int_equal(etcd_pb_request("member/update", a, &out), -EINVAL);
-        assert_int_equal(etcd_pb_reply("kv/range", BYTES("\x0a\x04\x10"), &o), -EBADMSG); /* cut off */
-        assert_int_equal(etcd_pb_reply("kv/range", BYTES("\x08\x04"), &o), -EBADMSG);     /* a number */
-        assert_int_equal(etcd_pb_reply("member/list", BYTES("\x12\x04\x12\x02\xff\xfe"), &o),
-                         -EBADMSG); /* no text */
+static void test_maintenance(void **) {
+        expect(etcd_pb_status(), "Maintenance/Status", READ, BYTES(""));
+        expect(etcd_pb_snapshot(), "Maintenance/Snapshot", WRITE, BYTES(""));
+        expect(etcd_pb_defragment(), "Maintenance/Defragment", WRITE, BYTES(""));
+        expect(etcd_pb_move_leader(5), "Maintenance/MoveLeader", WRITE, BYTES("\x08\x05"));
+        expect(etcd_pb_nospace(ETCD_ALARM_GET, 0), "Maintenance/Alarm", WRITE, BYTES("\x18\x01"));
+        expect(etcd_pb_nospace(ETCD_ALARM_DEACTIVATE, 5), "Maintenance/Alarm", WRITE,
+               BYTES("\x08\x02\x10\x05\x18\x01"));
 }
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_requests),
-                cmocka_unit_test(test_replies),
-                cmocka_unit_test(test_status),
-                cmocka_unit_test(test_what_is_none),
+                cmocka_unit_test(test_keys),
+                cmocka_unit_test(test_put),
+                cmocka_unit_test(test_members),
+                cmocka_unit_test(test_maintenance),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

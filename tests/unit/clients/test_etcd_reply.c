@@ -1,33 +1,24 @@
 /* Replies of etcd 3.4, 3.5 and 3.6 to the calls about members. */
 #include "agent/base/clients/etcd_reply.h"
+#include "tests/unit/wire_bytes.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
 
-static int parse(const char *body, struct etcd_members *m, uint64_t *id, struct error *e) {
-        return etcd_reply_parse("member/x", body, strlen(body), m, id, e);
-}
-
-static void test_list(void **state) {
-        static const char body[] =
-                "{\"header\":{\"cluster_id\":\"14841639068965178418\",\"member_id\":\"758659209188475983\","
-                "\"raft_term\":\"2\"},\"members\":[{\"ID\":\"758659209188475983\",\"name\":\"host1\","
-                "\"peerURLs\":[\"https://172.18.0.154:2380\",\"https://10.0.0.1:2380\"],"
-                "\"clientURLs\":[\"https://172.18.0.154:2379\"]},"
-                "{\"ID\":\"18446744073709551615\",\"peerURLs\":[\"https://172.18.0.155:2380\"],"
-                "\"isLearner\":true}]}";
+static void test_list(void **) {
+        static const char body[] = "\x0a\x06\x08\x01\x10\x05\x20\x02"
+                                   "\x12\x56\x08\x05\x12\x05host1\x1a\x19https://172.18.0.154:2380"
+                                   "\x1a\x15https://10.0.0.1:2380\x22\x19https://172.18.0.154:2379"
+                                   "\x12\x28\x08" VARINT_MAX "\x1a\x19https://172.18.0.155:2380\x28\x01";
         struct etcd_members m;
         struct error e;
-        uint64_t id = 7;
 
-        (void)state;
-        assert_int_equal(parse(body, &m, &id, &e), 0);
-        assert_int_equal(id, 0);
+        assert_int_equal(etcd_reply_member_list(BYTES(body), &m, &e), 0);
         assert_int_equal(m.n, 2);
-        assert_true(m.from == 758659209188475983);
-        assert_true(m.v[0].id == 758659209188475983);
+        assert_true(m.from == 5);
+        assert_true(m.v[0].id == 5);
         assert_string_equal(m.v[0].name, "host1");
         assert_string_equal(m.v[0].peer_url, "https://172.18.0.154:2380");
         assert_string_equal(m.v[0].client_url, "https://172.18.0.154:2379");
@@ -38,32 +29,30 @@ static void test_list(void **state) {
         assert_true(m.v[1].learner);
 }
 
-static void test_add(void **state) {
-        static const char body[] =
-                "{\"header\":{},\"member\":{\"ID\":\"17833141811372158645\",\"peerURLs\":[\"https://h:1\"],"
-                "\"isLearner\":true},\"members\":[{\"ID\":\"17833141811372158645\"},{\"ID\":12}]}";
+static void test_add(void **) {
+        static const char body[] = "\x0a\x00\x12\x1a\x08" VARINT_MAX "\x1a\x0bhttps://h:1\x28\x01"
+                                   "\x1a\x0b\x08" VARINT_MAX "\x1a\x02\x08\x0c";
         struct etcd_members m;
         struct error e;
         uint64_t id;
 
-        (void)state;
-        assert_int_equal(parse(body, &m, &id, &e), 0);
-        assert_true(id == 17833141811372158645U);
+        assert_int_equal(etcd_reply_member_add(BYTES(body), &m, &id, &e), 0);
+        assert_true(id == UINT64_MAX);
         assert_int_equal(m.n, 2);
         assert_true(m.v[1].id == 12);
-        assert_int_equal(parse(body, NULL, NULL, &e), 0);
+        assert_int_equal(etcd_reply_member_add(BYTES(body), NULL, &id, &e), 0);
 }
 
-static void test_empty_means_none(void **state) {
+static void test_empty_means_none(void **) {
         struct etcd_members m;
         struct error e;
-        uint64_t id;
+        uint64_t id = 7;
 
-        (void)state;
-        assert_int_equal(parse("{}", &m, &id, &e), 0);
+        assert_int_equal(etcd_reply_member_add(BYTES(""), &m, &id, &e), 0);
         assert_int_equal(m.n, 0);
         assert_int_equal(id, 0);
-        assert_int_equal(parse("{\"members\":[]}", &m, &id, &e), 0);
+        assert_int_equal(etcd_reply_member_list(BYTES(""), &m, &e), 0);
+        assert_int_equal(m.n, 0);
 }
 
 static void test_errors(void **state) {
@@ -114,71 +103,66 @@ static void test_message(void **state) {
         etcd_reply_error("member/x", 9, "etcdserver: too many learner members in cluster", &e);
         assert_string_equal(e.message,
                             "etcd member/x: etcdserver: too many learner members in cluster (code 9)");
-        parse("404 page not found\n", NULL, NULL, &e);
-        assert_string_equal(e.message, "etcd member/x: malformed response: not valid JSON");
+        etcd_reply_member_list(BYTES("404 page not found\n"), NULL, &e);
+        assert_string_equal(e.message, "etcd member/list: malformed response");
 }
 
-static void test_malformed(void **state) {
-        static const char *const cases[] = {
-                "",
-                "404 page not found\n",
-                "[]",
-                "null",
-                "{\"members\":[]} x",
-                "{\"members\":[],\"members\":[]}",
-                "{\"members\":{}}",
-                "{\"members\":[1]}",
-                "{\"members\":[{\"ID\":\"x\"}]}",
-                "{\"members\":[{\"ID\":\"\"}]}",
-                "{\"members\":[{\"ID\":\"-1\"}]}",
-                "{\"members\":[{\"ID\":-1}]}",
-                "{\"members\":[{\"ID\":\" 1\"}]}",
-                "{\"members\":[{\"ID\":\"1x\"}]}",
-                "{\"members\":[{\"ID\":1.5}]}",
-                "{\"members\":[{\"ID\":\"18446744073709551616\"}]}",
-                "{\"members\":[{\"name\":1}]}",
-                "{\"members\":[{\"peerURLs\":\"https://h:1\"}]}",
-                "{\"members\":[{\"peerURLs\":[1]}]}",
-                "{\"members\":[{\"clientURLs\":{}}]}",
-                "{\"members\":[{\"isLearner\":\"true\"}]}",
-                "{\"members\":[{\"name\":\"a\\u0000b\"}]}",
-                "{\"member\":1}",
-                "{\"member\":{\"ID\":true}}",
+static void test_malformed(void **) {
+        static const struct wire_bytes cases[] = {
+                { BYTES("404 page not found\n") },
+                { BYTES("\x1a\x00x") },         /* trailing data */
+                { BYTES("\x18\x01") },          /* a member is a number */
+                { BYTES("\x1a\x03\x08\x01") },  /* a member is truncated */
+                { BYTES("\x1a\x03\x0a\x01x") }, /* the ID is a string */
+                { BYTES("\x1a\x02\x08\x80") },  /* the ID is truncated */
+                { BYTES("\x1a\x0b\x08" VARINT_OVERFLOW) },
+                { BYTES("\x1a\x02\x10\x01") },         /* the name is a number */
+                { BYTES("\x1a\x02\x18\x01") },         /* a peer URL is a number */
+                { BYTES("\x1a\x02\x20\x01") },         /* a client URL is a number */
+                { BYTES("\x1a\x06\x2a\x04true") },     /* isLearner is a string */
+                { BYTES("\x1a\x05\x12\x03x\0y") },     /* a NUL in the name */
+                { BYTES("\x1a\x04\x12\x02\xff\xfe") }, /* invalid UTF-8 */
+                { BYTES("\x10\x01") },                 /* the new member is a number */
+                { BYTES("\x12\x03\x0a\x01x") },        /* its ID is a string */
+                { BYTES("\x0a\x03\x12\x01x") },        /* the ID in the header is a string */
         };
         struct etcd_members m = { .n = 5 };
         uint64_t id = 7;
         struct error e;
 
-        (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                if (parse(cases[i], &m, &id, &e) != -EBADMSG)
-                        fail_msg("accepted: %s", cases[i]);
+                if (etcd_reply_member_add(cases[i].data, cases[i].size, &m, &id, &e) != -EBADMSG)
+                        fail_msg("accepted case %zu", i);
                 assert_int_equal(m.n, 5);
                 assert_int_equal(id, 7);
         }
 }
 
-/* What does not fit is refused, not cut off: a shortened URL is another URL. */
-static void test_limits(void **state) {
-        struct etcd_members m;
-        char body[2048], text[512];
-        struct error e;
+/* Parses a list of n members whose names and peer URLs have these lengths. */
+static int parse_sized(size_t n, size_t name, size_t url, struct etcd_members *m) {
+        CLEANUP(pb_out_done) struct pb_out body = { 0 }, member = { 0 };
+        char text[256];
 
-        (void)state;
         memset(text, 'a', sizeof text);
-        snprintf(body, sizeof body, "{\"members\":[{\"name\":\"%.253s\",\"peerURLs\":[\"%.255s\"]}]}", text,
-                 text);
-        assert_int_equal(parse(body, &m, NULL, &e), 0);
+        while (n-- > 0) {
+                pb_bytes(&member, 2, text, name);
+                pb_bytes(&member, 3, text, url);
+                pb_sub(&body, 2, &member);
+        }
+        return etcd_reply_member_list(body.data, body.size, m, &(struct error){ 0 });
+}
+
+/* What does not fit is refused, not cut off: a shortened URL is another URL. */
+static void test_limits(void **) {
+        struct etcd_members m;
+
+        assert_int_equal(parse_sized(1, 253, 255, &m), 0);
         assert_int_equal(strlen(m.v[0].name), 253);
         assert_int_equal(strlen(m.v[0].peer_url), 255);
-        snprintf(body, sizeof body, "{\"members\":[{\"name\":\"%.254s\"}]}", text);
-        assert_int_equal(parse(body, &m, NULL, &e), -EBADMSG);
-        snprintf(body, sizeof body, "{\"members\":[{\"peerURLs\":[\"%.256s\"]}]}", text);
-        assert_int_equal(parse(body, &m, NULL, &e), -EBADMSG);
-        snprintf(body, sizeof body, "{\"members\":[{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{}]}");
-        assert_int_equal(parse(body, &m, NULL, &e), 0);
-        snprintf(body, sizeof body, "{\"members\":[{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{}]}");
-        assert_int_equal(parse(body, &m, NULL, &e), -EBADMSG);
+        assert_int_equal(parse_sized(1, 254, 0, &m), -EBADMSG);
+        assert_int_equal(parse_sized(1, 0, 256, &m), -EBADMSG);
+        assert_int_equal(parse_sized(16, 0, 0, &m), 0);
+        assert_int_equal(parse_sized(17, 0, 0, &m), -EBADMSG);
 }
 
 int main(void) {

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/util/utf8.h"
 #include "agent/cli/status/priv.h"
 #include "agent/lifecycle/recheck/deleted.h"
 #include "agent/setup/init/policy_controller.h"
@@ -9,15 +10,6 @@
 #include <errno.h>
 
 enum { CALL_MS = 2000 };
-
-/* A log line need not be valid UTF-8, which JSON requires. */
-static void make_valid_utf8(char *cause) {
-        CLEANUP(jread_decref) json_t *valid = json_string(cause);
-
-        for (char *s = cause; !valid && *s; s++)
-                if ((unsigned char)*s > 127)
-                        *s = '?';
-}
 
 /* Only our own controller's pods tell whether they work. Returns 1 if the policies count as enforced, 0 if
  * not, or a negative errno. */
@@ -68,7 +60,7 @@ static struct status_addon *add(struct status_addons *addons, const struct addon
         struct status_addon *a = &addons->v[addons->n++];
 
         a->health = *health;
-        make_valid_utf8(a->health.cause);
+        utf8_repair(a->health.cause, strlen(a->health.cause)); /* it may quote a log line */
         return a;
 }
 

@@ -16,7 +16,6 @@ option(TRIARCH_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(TRIARCH_TESTS "build the tests" OFF)
 option(TRIARCH_UNIT "build the unit programs, too" ON)
 option(TRIARCH_PORTABLE "build the portable release; packaging/release sets this" OFF)
-option(TRIARCH_WERROR "treat warnings as errors" OFF)
 
 set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -50,24 +49,31 @@ add_library(triarch-flags INTERFACE)
 target_compile_definitions(triarch-flags INTERFACE _GNU_SOURCE)
 target_include_directories(triarch-flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 target_compile_options(triarch-flags INTERFACE
-  -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes
-  -Wmissing-prototypes -Wvla -Wformat=2 -Wundef -Wpointer-arith -Wwrite-strings
-  -fno-strict-aliasing -fno-common)
+  -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wmissing-prototypes -Wvla -Wformat=2 -Wundef -Wpointer-arith
+  -Wwrite-strings -fno-strict-aliasing -fstrict-flex-arrays=3)
 if(CMAKE_C_COMPILER_ID STREQUAL Clang) # rules of C++; in C, an enumeration constant is a plain number
   target_compile_options(triarch-flags INTERFACE -Wno-enum-enum-conversion -Wno-enum-float-conversion)
-endif()
-if(TRIARCH_WERROR)
-  target_compile_options(triarch-flags INTERFACE -Werror)
 endif()
 if(TRIARCH_SANITIZE)
   target_compile_options(triarch-flags INTERFACE -fsanitize=address,undefined
     -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   target_link_options(triarch-flags INTERFACE -fsanitize=address,undefined)
 else()
-  target_compile_options(triarch-flags INTERFACE -fstack-protector-strong)
-  target_link_options(triarch-flags INTERFACE -Wl,-z,relro,-z,now)
-  if(CMAKE_BUILD_TYPE MATCHES "Rel")
-    target_compile_options(triarch-flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  # Debian 13's hardening, and zeroed locals, which would hide a missing initialization from the sanitized tests.
+  # tests/package/check_hardening looks for all of it in the packages.
+  target_compile_options(triarch-flags INTERFACE -fstack-protector-strong -fstack-clash-protection -ftrivial-auto-var-init=zero)
+  # POSITION_INDEPENDENT_CODE would give the static libraries -fPIC, with which GCC inlines less. A test has a module.
+  set(is_program "$<NOT:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>>")
+  target_compile_options(triarch-flags INTERFACE $<${is_program}:-fPIE>)
+  target_link_options(triarch-flags INTERFACE $<${is_program}:-pie> LINKER:-z,relro,-z,now)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    target_compile_options(triarch-flags INTERFACE -fcf-protection)
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    target_compile_options(triarch-flags INTERFACE -mbranch-protection=standard)
+  endif()
+  # A level in CFLAGS is the distribution's choice. An older glibc, such as the portable release's, treats 3 as 2.
+  if(CMAKE_BUILD_TYPE MATCHES "Rel" AND NOT CMAKE_C_FLAGS MATCHES _FORTIFY_SOURCE)
+    target_compile_options(triarch-flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
   endif()
 endif()
 if(TRIARCH_FUZZ)

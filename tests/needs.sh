@@ -53,7 +53,7 @@ check_programs() { # TEST
 	tools/* | style/layers) need_python ;;
 	package/ansible) need_programs ansible-lint ;;
 	package/completion) need_programs zsh fish python3 ;;
-	package/deb) need_programs lintian ;;
+	package/deb) need_programs lintian llvm-objdump-22 ;;
 	package/sign) need_programs openssl ;;
 	package/version) need_programs git dpkg rpm ;;
 	net/threads) need_programs clang-22 ip ;;

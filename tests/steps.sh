@@ -18,7 +18,7 @@ is_full() { [ "$TEST_CASE" = full ]; }
 configure() { # PRESET
 	local options=() compiler
 	compiler=$(packaging/toolchain cc) || return
-	is_debian12 || [ "$TRIARCH_STRICT" != 0 ] || options=(-DTRIARCH_WERROR=OFF) # another compiler has other warnings
+	is_debian12 || [ "$TRIARCH_STRICT" != 0 ] || options=(-DCMAKE_COMPILE_WARNING_AS_ERROR=OFF) # another compiler has other warnings
 	CC=$compiler cmake --preset "$1" "${options[@]}" && return
 	echo "The tests need Ninja, cmocka, and the packages in docs/getting-started/installation.md#build-for-one-distribution."
 	return 1

@@ -15,5 +15,6 @@ is "its description" " triarch sets up a highly available Kubernetes control pla
 is "its scripts" "postinst postrm prerm" "$(dpkg-deb --ctrl-tarfile "$file" | tar -t | sed -n 's|^\./\(p.*\)|\1|p' | sort | xargs)"
 is "its completion scripts" "bash-completion/completions/triarch fish/vendor_completions.d/triarch.fish zsh/vendor-completions/_triarch" \
 	"$(dpkg-deb --fsys-tarfile "$file" | tar -t | sed -En 's,^\./usr/share/((bash-completion|fish|zsh)/.*[^/])$,\1,p' | sort | xargs)"
+holds "its program is hardened" "$top/tests/package/check_hardening" "$file" "$build"
 is "lintian has nothing to say" "" "$(LC_ALL=C lintian --allow-root --tag-display-limit 0 "$file" 2>&1)"
 exit $failed

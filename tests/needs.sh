@@ -42,7 +42,7 @@ check_programs() { # TEST
 	case ${1%-full} in
 	asan/* | fuzz/*) need_programs clang-22 ld.lld-22 ;;
 	style/c | style/tidy) need_programs clang-22 ld.lld-22 clang-tidy-22 ;;
-	style/format) need_programs clang-format ;;
+	style/format) need_programs clang-format-22 ;;
 	style/shell) need_programs shellcheck ;;
 	style/python) need_programs flake8 ;;
 	tools/lint) need_programs clang-tidy-22 shellcheck flake8 ;;

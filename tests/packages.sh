@@ -8,7 +8,7 @@ build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libss
 	openssl curl ca-certificates)
 unit_packages=(iproute2 python3 python3-yaml chrony procps nftables iptables util-linux git)
 default_packages=(tcpdump python3-jsonschema keepalived frr strace e2fsprogs zstd systemd-container debootstrap)
-ci_packages=(clang-22 clang-format clang-tidy-22 libclang-rt-22-dev lld-22 llvm-22 shellcheck flake8 containerd runc etcd-server etcd-client
+ci_packages=(clang-22 clang-format-22 clang-tidy-22 libclang-rt-22-dev lld-22 llvm-22 shellcheck flake8 containerd runc etcd-server etcd-client
 	lintian rpm zsh fish chromium prometheus prometheus-alertmanager systemd-journal-remote time openssh-client ansible-core
 	ansible-lint haproxy mkdocs mkdocs-material python3-markdown-it rust-coreutils)
 

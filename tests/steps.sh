@@ -138,7 +138,7 @@ run_sim() { # NAME
 
 # --- style
 
-check_format() { git ls-files '*.c' '*.h' | "${priority[@]}" xargs -P "$jobs" -n 100 clang-format --dry-run -Werror; }
+check_format() { git ls-files '*.c' '*.h' | "${priority[@]}" xargs -P "$jobs" -n 100 clang-format-22 --dry-run -Werror; }
 
 # The analyzer's default of 225,000 nodes per function takes half an hour of processor time.
 check_tidy() {

@@ -17,7 +17,7 @@ jobs:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests build the released commits
           persist-credentials: false
@@ -26,7 +26,7 @@ jobs:
       - if: failure()
         run: sudo tar -czf logs.tar.gz build/log
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: logs.tar.gz
@@ -40,7 +40,7 @@ jobs:
         shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
                 25, 26, 27, 28, 29, 30, 31, 32, 33, 34]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -49,7 +49,7 @@ jobs:
       - if: failure()
         run: sudo tar -czf logs.tar.gz build/log
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.shard }}
           path: logs.tar.gz
@@ -66,7 +66,7 @@ jobs:
       LAB_BUNDLE: download
       LAB_OLD_BUNDLE: download
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -75,7 +75,7 @@ jobs:
       - if: failure()
         run: sudo tar -czf logs.tar.gz build/log
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-published-${{ matrix.scenario }}
           path: logs.tar.gz

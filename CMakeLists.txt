@@ -51,8 +51,8 @@ target_include_directories(triarch-flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_B
 target_compile_options(triarch-flags INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wmissing-prototypes -Wvla -Wformat=2 -Wundef -Wpointer-arith
   -Wwrite-strings -fno-strict-aliasing -fstrict-flex-arrays=3)
-if(CMAKE_C_COMPILER_ID STREQUAL Clang) # rules of C++; in C, an enumeration constant is a plain number
-  target_compile_options(triarch-flags INTERFACE -Wno-enum-enum-conversion -Wno-enum-float-conversion)
+if(CMAKE_C_COMPILER_ID STREQUAL Clang) # one enumeration may reserve a range for another, as in VRRP_SEAL_LEASE + type
+  target_compile_options(triarch-flags INTERFACE -Wno-enum-enum-conversion)
 endif()
 if(TRIARCH_SANITIZE)
   target_compile_options(triarch-flags INTERFACE -fsanitize=address,undefined

@@ -25,7 +25,7 @@
 #ifndef VRRP_NEVER
 #define VRRP_NEVER UINT64_MAX
 #endif
-#define VRRP_INTERVAL_MAX_US 40950000u /* 4095 centiseconds */
+constexpr uint32_t VRRP_INTERVAL_MAX_US = 40950000; /* 4095 centiseconds */
 
 enum vrrp_state { VRRP_INIT, VRRP_BACKUP, VRRP_ACTIVE };
 enum vrrp_ev {

@@ -77,7 +77,7 @@ bool vrrp_lease_may_stand(const struct vrrp_lease *l) {
                !is_witness(l);
 }
 
-enum { SKEW_STEP_US = 100 }; /* between consecutive priorities */
+constexpr uint64_t SKEW_STEP_US = 100; /* between consecutive priorities */
 
 /* Returns half of the skew time of RFC 9568 section 6.1. In the RFC the skew also decides who is elected;
  * here it only decides who probes first. If two members probe at the same time, one candidacy is wasted,
@@ -87,7 +87,7 @@ enum { SKEW_STEP_US = 100 }; /* between consecutive priorities */
  * and the full skew time up to 25 ms. */
 uint64_t vrrp_lease_skew_us(const struct vrrp_lease *l) {
         uint8_t p = vrrp_class_priority(l->rank.priority, (enum vrrp_class)l->rank.class);
-        uint64_t full = vrrp_skew_us(p, l->p.interval_us), apart = (uint64_t)SKEW_STEP_US * (256 - p);
+        uint64_t full = vrrp_skew_us(p, l->p.interval_us), apart = SKEW_STEP_US * (256 - p);
 
         if (apart > full)
                 return full;

@@ -92,7 +92,7 @@ enum vrrp_lease_ev {
         VRRP_LEASE_EV_STOP, /* shutdown: give up the VIP, and never become a Candidate or vote again */
         VRRP_LEASE_EV_LOST, /* on: there are machines that a recovery removed (rule 16) */
 };
-#define VRRP_LEASE_NO_SUCC UINT64_MAX
+constexpr uint64_t VRRP_LEASE_NO_SUCC = UINT64_MAX;
 struct vrrp_lease_event {
         enum vrrp_lease_ev type;
         uint64_t now_us;

@@ -7,7 +7,8 @@
 
 enum { VRRP_LIST_MEMBERS = 16, VRRP_LIST_NAME = 64 };
 
-#define VRRP_LIST_LOST UINT64_MAX /* destination: all machines that a recovery removed (lease rule 16) */
+/* The destination for all machines that a recovery removed (lease rule 16). */
+constexpr uint64_t VRRP_LIST_LOST = UINT64_MAX;
 
 struct vrrp_list_member {
         uint64_t id; /* random per join, never 0 or UINT64_MAX; a replaced machine gets a new one */

@@ -3,9 +3,9 @@
 #include <errno.h>
 
 enum {
-        REFUSED_US = 10000000, /* initial backoff after the kernel refused a VIP */
-        REFUSED_DOUBLED = 6,   /* how many times the backoff doubles */
+        REFUSED_DOUBLED = 6, /* how many times the backoff doubles */
 };
+constexpr uint64_t REFUSED_US = 10000000; /* initial backoff after the kernel refused a VIP */
 
 bool vrrp_router_present(const struct vrrp_router *r) {
         for (size_t i = 0; i < r->p.n_vips; i++)
@@ -94,7 +94,7 @@ bool vrrp_router_is_taken(const struct vrrp_router *r) {
 }
 
 uint64_t vrrp_router_refused_until(struct vrrp_router *r) {
-        uint64_t wait = (uint64_t)REFUSED_US << r->refusals;
+        uint64_t wait = REFUSED_US << r->refusals;
 
         r->refused = true;
         r->refusals += r->refusals < REFUSED_DOUBLED;

@@ -25,7 +25,7 @@ enum {
         FAMILY_IPV6 = 2,
         LEAP_LAST = 3,
 };
-#define HIGH_SECONDS_ABSENT 0x7fffffffU
+constexpr uint32_t HIGH_SECONDS_ABSENT = 0x7fffffff;
 
 /* Reads chrony's float format: a signed 7-bit exponent and a signed 25-bit coefficient without a hidden
  * bit. */

@@ -9,7 +9,7 @@
 
 enum { CHRONY_REQUEST_SIZE = 104, CHRONY_REPLY_MAX = 512 };
 enum { CHRONY_ORPHAN_STRATUM = 10 }; /* of the master that the others follow without a time server */
-#define CHRONY_REF_LOCAL 0x7f7f0101U /* the reference ID of the "local" directive */
+constexpr uint32_t CHRONY_REF_LOCAL = 0x7f7f0101; /* the reference ID of the "local" directive */
 
 struct chrony_tracking {
         uint32_t ref_id;

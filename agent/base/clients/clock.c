@@ -7,11 +7,11 @@
 #include <math.h>
 #include <sys/timex.h>
 
-#define SLEW_MIN_S         0.001 /* a smaller change of the offset is noise */
-#define SILENT_MIN_S       512.0 /* eight polls of 64 s */
-#define FUTURE_SLACK_S     10.0
-#define LOCAL_DISTANCE_S   1.0      /* chronyd uses the local reference beyond this error bound */
-#define KERNEL_MAXERROR_US 16000000 /* NTP_PHASE_LIMIT: nothing disciplines the clock */
+constexpr double SLEW_MIN_S = 0.001;   /* a smaller change of the offset is noise */
+constexpr double SILENT_MIN_S = 512.0; /* eight polls of 64 s */
+constexpr double FUTURE_SLACK_S = 10.0;
+constexpr double LOCAL_DISTANCE_S = 1.0;     /* chronyd uses the local reference beyond this error bound */
+constexpr int KERNEL_MAXERROR_US = 16000000; /* NTP_PHASE_LIMIT: nothing disciplines the clock */
 enum { LEAP_UNSYNCHRONISED = 3 };
 
 /* Formats a duration for display, in milliseconds if it is below one second. */

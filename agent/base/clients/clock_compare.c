@@ -5,7 +5,8 @@
 #include <sys/param.h>
 
 /* Clocks that drift without a time server still identify one that is much further off. */
-enum { COMPARABLE = 3, SPREAD_PART = 4 };
+constexpr int COMPARABLE = 3;
+constexpr int SPREAD_PART = 4;
 
 const char *const clock_reference_words[CLOCK_REFERENCES] = { "majority", "timeSource", "apiServer",
                                                               "oneMaster" };

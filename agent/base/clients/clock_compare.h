@@ -8,7 +8,7 @@
 
 /* Kubernetes accepts a service account token with a leeway of one minute. A larger error causes other faults.
  */
-enum { CLOCK_SERIOUS_S = 60 };
+constexpr int CLOCK_SERIOUS_S = 60;
 enum { CLOCK_READINGS_MAX = 17, CLOCK_FINDINGS_MAX = CLOCK_READINGS_MAX / 2 };
 
 struct clock_reading {

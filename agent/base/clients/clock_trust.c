@@ -10,7 +10,8 @@
 #include <math.h>
 #include <unistd.h>
 
-enum { CHRONY_MS = 1000, DAY_S = 86400 };
+enum { CHRONY_MS = 1000 };
+constexpr double DAY_S = 86400;
 
 void clock_check_of(const struct clock_readings *all, double tolerance_s, struct clock_check *ret) {
         const struct clock_finding *own;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CA_CACHE_S = 60 };
+constexpr long CA_CACHE_S = 60;
 enum {
         OPTION_CAINFO_BLOB = CURLOPTTYPE_BLOB + 309,
         OPTION_MAXLIFETIME_CONN = CURLOPTTYPE_LONG + 314,
@@ -46,7 +46,7 @@ bool curl_try_connection_lifetime(CURL *easy, long seconds) {
 
 /* From 7.87 on, a handle caches the parsed CA file, by default for a day. A rotation replaces that file. */
 static void limit_ca_cache(CURL *easy) {
-        (void)is_available((curl_easy_setopt)(easy, (CURLoption)OPTION_CA_CACHE_TIMEOUT, (long)CA_CACHE_S),
+        (void)is_available((curl_easy_setopt)(easy, (CURLoption)OPTION_CA_CACHE_TIMEOUT, CA_CACHE_S),
                            "CURLOPT_CA_CACHE_TIMEOUT");
 }
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 enum { NEAR_PERCENT = 80, FULL_PERCENT = 95 };
-#define MIN_RECLAIM_BYTES (UINT64_C(100) << 20)
+constexpr uint64_t MIN_RECLAIM_BYTES = UINT64_C(100) << 20;
 
 /* Parses a number as Go writes it, such as "2.147483648e+09". A disabled quota is negative. */
 static bool number(const char *text, size_t size, double scale, uint64_t *ret) {

@@ -9,7 +9,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#define ETCD_SPACE_MAX (UINT64_C(1) << 50) /* upper limit for each value */
+constexpr uint64_t ETCD_SPACE_MAX = UINT64_C(1) << 50; /* upper limit for each value */
 
 struct etcd_space {      /* bytes */
         uint64_t size;   /* file size; 0: unknown */

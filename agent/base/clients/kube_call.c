@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 
 /* etcd stores objects of up to 1.5 MiB, and JSON escapes can make them six times as large. */
-enum { MAX_REPLY = 16 << 20 };
+constexpr long MAX_REPLY = 16 << 20;
 enum { PAUSE_MS = 100, PAUSE_MAX_MS = 2000, RETRY_AFTER_MAX_S = 10 };
 enum { EXTRA_PAUSE_MAX_MS = 4000 };
 
@@ -162,7 +162,7 @@ static int set_request(struct exchange *x, const char *url, struct curl_slist *h
         curl_set(easy, CURLOPT_WRITEDATA, x);
         curl_set(easy, CURLOPT_ERRORBUFFER, x->error);
         if (!x->q->fields) /* checks Content-Length; on_body() checks the size of what is kept */
-                curl_set(easy, CURLOPT_MAXFILESIZE, (long)MAX_REPLY);
+                curl_set(easy, CURLOPT_MAXFILESIZE, MAX_REPLY);
         if (x->q->warnings) {
                 curl_set(easy, CURLOPT_HEADERFUNCTION, on_header);
                 curl_set(easy, CURLOPT_HEADERDATA, x);
@@ -224,7 +224,7 @@ static int failed(const struct exchange *x, CURLcode code, struct error *e) {
         const char *server = x->k->server, *subject = x->q->subject;
 
         if (x->too_large || code == CURLE_FILESIZE_EXCEEDED) {
-                error_set(e, EXIT_FAILED, "%s: the response from %s is larger than %d MiB", subject, server,
+                error_set(e, EXIT_FAILED, "%s: the response from %s is larger than %ld MiB", subject, server,
                           MAX_REPLY >> 20);
                 return -EMSGSIZE;
         }

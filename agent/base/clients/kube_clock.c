@@ -7,8 +7,9 @@
 
 /* A load balancer may lead to the one master whose clock is wrong, hence several connections. The header has
  * whole seconds, so further requests find the moment at which it changes. */
-enum { CONNECTIONS = 3, REQUEST_MS = 2000, REFINE_US = 1500000, PAUSE_MS = 20 };
-#define EXACT_S 0.05
+enum { CONNECTIONS = 3, REFINE_US = 1500000, PAUSE_MS = 20 };
+constexpr long REQUEST_MS = 2000;
+constexpr double EXACT_S = 0.05;
 
 struct bounds { /* of the local clock minus the server's */
         double low_s, high_s;
@@ -43,7 +44,7 @@ static bool narrow(struct kube *k, bool connect, struct bounds *b) {
         time_t date = -1;
 
         if (kube_prepare_stream(k, "/version", &headers) == 0) {
-                curl_set(k->easy, CURLOPT_TIMEOUT_MS, (long)REQUEST_MS);
+                curl_set(k->easy, CURLOPT_TIMEOUT_MS, REQUEST_MS);
                 curl_set(k->easy, CURLOPT_FRESH_CONNECT, (long)connect);
                 curl_set(k->easy, CURLOPT_SSL_CTX_FUNCTION, ignore_dates);
                 curl_set(k->easy, CURLOPT_WRITEFUNCTION, curl_discard);

@@ -3,7 +3,8 @@
 #include <sys/param.h>
 #include <sys/random.h>
 
-enum { RETRY_MS_PER_S = 200, STABLE_S = 2 };
+constexpr double STABLE_S = 2;
+constexpr double RETRY_MS_PER_S = 200;
 
 void kube_follow_done(struct kube_follow *f) {
         kube_watch_free(TAKE_PTR(f->watch));

@@ -10,10 +10,10 @@ enum {
         STREAMS = 3,
         EVENT_MAX = 16 << 20, /* as for any other response */
         BUFFER_KEPT = 65536,
-        CONNECT_MS = 5000,
         /* A watch is silent for long. Keepalives notice when the VIP has moved to another master. */
         KEEPALIVE_S = 2,
 };
+constexpr long CONNECT_MS = 5000;
 
 struct stream {
         struct kube *kube;
@@ -129,7 +129,7 @@ static int start(struct kube_watch *w, struct stream *s, const struct kube_ref *
                  version, ref->name ? "&fieldSelector=metadata.name%3D" : "", ref->name ? ref->name : "");
         if ((r = kube_prepare_stream(s->kube, request, &s->headers)) < 0)
                 return error_errno(e, r, NULL, "%s: failed to start a watch", s->subject);
-        curl_set(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+        curl_set(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
         curl_set(easy, CURLOPT_TCP_KEEPALIVE, 1L);
         curl_set(easy, CURLOPT_TCP_KEEPIDLE, (long)w->keepalive_s);
         curl_set(easy, CURLOPT_TCP_KEEPINTVL, (long)w->keepalive_s);

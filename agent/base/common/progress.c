@@ -2,7 +2,11 @@
 #include "agent/base/common/clean.h"
 #include <sys/ioctl.h>
 
-enum { FIRST_DRAW_S = 1, FIRST_LINE_S = 2, LINE_EVERY_S = 10, REASON_AFTER_S = 30, DEFAULT_COLUMNS = 80 };
+enum { DEFAULT_COLUMNS = 80 };
+constexpr double FIRST_DRAW_S = 1;
+constexpr double FIRST_LINE_S = 2;
+constexpr double LINE_EVERY_S = 10;
+constexpr double REASON_AFTER_S = 30;
 
 static char drawn[256]; /* the terminal's progress line; "" if there is none */
 

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#define QUANTITY_MAX (INT64_C(1) << 60) /* a sum of a few does not overflow */
+constexpr int64_t QUANTITY_MAX = INT64_C(1) << 60; /* a sum of a few does not overflow */
 
 /* Multiplies the quantity by `scale`, rounds it up, and limits it to QUANTITY_MAX. Returns false, without
  * setting *ret, if it is invalid or negative. */

@@ -2,8 +2,8 @@
 #include "agent/base/config/fields.h"
 #include <arpa/inet.h>
 
-#define IP_INTERVAL_STEP_US 10000u
-#define SECOND_US           1000000u
+constexpr uint32_t IP_INTERVAL_STEP_US = 10000;
+constexpr uint32_t SECOND_US = 1000000;
 
 static bool is_sealed(const struct vip_config *v) {
         return v->transport == VIP_TRANSPORT_SEALED;

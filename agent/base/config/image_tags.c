@@ -2,7 +2,7 @@
 #include "agent/base/config/fields.h"
 #include <sys/param.h>
 
-enum { RECORD_MAX = 2048 }; /* leaves room for the names of later releases */
+constexpr size_t RECORD_MAX = 2048; /* leaves room for the names of later releases */
 
 struct tmpl_tags config_tags(const struct config *c) {
         return tmpl_tags_resolve(&c->image_tags, c->kubernetes_version);
@@ -41,7 +41,7 @@ static unsigned find_record(const char *text, size_t size, char ret[RECORD_MAX])
                 const size_t n = end ? (size_t)(end - start) : size - at;
 
                 if (n >= n_mark && !memcmp(start, CONFIG_TAGS_MARK, n_mark)) {
-                        const size_t length = MIN(n - n_mark, (size_t)RECORD_MAX - 1);
+                        const size_t length = MIN(n - n_mark, RECORD_MAX - 1);
 
                         memcpy(ret, start + n_mark, length);
                         ret[length] = '\0';

@@ -8,9 +8,12 @@
 #include <errno.h>
 
 /* A worker without a watch asks for the list about once a minute. */
-enum { SILENT_S = 150, POLL_MS = 1000, LOCK_WAIT_S = 600 };
+constexpr double SILENT_S = 150;
+constexpr unsigned POLL_MS = 1000;
+enum { LOCK_WAIT_S = 600 };
 /* How long the next node may take. The rate is for the size on disk, which is 2 to 4 times the download. */
-enum { PATIENCE_S = 300, SLOWEST_BYTES_PER_S = 2 << 20 };
+enum { PATIENCE_S = 300 };
+constexpr double SLOWEST_BYTES_PER_S = 2 << 20;
 enum { NAMED_NODES = 3 };
 
 int stdout_divert(bool json) {

@@ -15,8 +15,8 @@
 #include "agent/state/generation/fields.h"
 #include <errno.h>
 
-#define SETTLE_MIN_US UINT64_C(1000000)
-#define SETTLE_MAX_US UINT64_C(600000000) /* well below the 15-minute limit of lock rule 3 */
+constexpr uint64_t SETTLE_MIN_US = 1000000;
+constexpr uint64_t SETTLE_MAX_US = 600000000; /* well below the 15-minute limit of lock rule 3 */
 
 int change_open(struct session *s, struct error *e) {
         int r = maintenance_config(&s->own, e);

@@ -5,7 +5,9 @@
 #include "agent/diagnostics/check/probe.h"
 
 #define FSYNC "\netcd_disk_wal_fsync_duration_seconds"
-enum { FETCH_MS = 8000, OBSERVE_MS = 3000, RECENT_WRITES = 3, LONGEST_S = 1000 };
+enum { FETCH_MS = 8000, OBSERVE_MS = 3000 };
+constexpr int RECENT_WRITES = 3;
+constexpr double LONGEST_S = 1000;
 
 static size_t write_to_stream(char *data, size_t size, size_t n, void *stream) {
         return fwrite(data, size, n, stream);

@@ -17,7 +17,8 @@
 enum { CONNECT_MS = 2000, REPLY_MS = 5000, ACCOUNT_FILE_MAX = 1 << 20 };
 /* The time for a new pod's routes to appear, and for a new Service to reach kube-proxy and CoreDNS. */
 enum { ROUTES_S = 4, SERVICE_S = 10 };
-enum { REPEATS = 12, REPEATS_S = 8, FAILURES_ALLOWED = 1 };
+enum { REPEATS = 12, FAILURES_ALLOWED = 1 };
+constexpr uint64_t REPEATS_S = 8;
 
 const char *const check_kind_names[CHECK_KINDS] = {
         [CHECK_PATH] = "path", [CHECK_SERVICE] = "service", [CHECK_DNS] = "dns",     [CHECK_API] = "api",
@@ -31,7 +32,8 @@ typedef enum check_outcome (*attempt_fn)(struct check_probe *p);
 /* The search for the largest packet that reaches a pod. It uses ICMP echo, which the kernel answers, so the
  * other pod needs no program, and a busy node does not look like packet loss. */
 
-enum { SMALL_PACKET = 84, LARGEST_PACKET = 65535, SIZES_PER_ROUND = 16, ROUND_MS = 400, ROUNDS = 12 };
+enum { SMALL_PACKET = 84, LARGEST_PACKET = 65535, SIZES_PER_ROUND = 16, ROUNDS = 12 };
+constexpr int64_t ROUND_MS = 400;
 
 static const struct family {
         int protocol, level, get_mtu, discover, ignore_path_mtu, header;
@@ -73,7 +75,7 @@ static void send_echo(struct pinger *p, int size) {
 }
 
 static void collect_replies(struct pinger *p) {
-        int64_t end_us = monotonic_us() + (int64_t)ROUND_MS * 1000, left_us;
+        int64_t end_us = monotonic_us() + ROUND_MS * 1000, left_us;
 
         while (p->largest < p->mtu && (left_us = end_us - monotonic_us()) > 0) {
                 ssize_t n;
@@ -199,7 +201,7 @@ static void repeatedly(struct check_probe *p, attempt_fn attempt) {
         struct waiting w;
 
         until_success(p, attempt, SERVICE_S);
-        w = wait_begin((uint64_t)REPEATS_S * 1000000, 10);
+        w = wait_begin(REPEATS_S * 1000000, 10);
         while (r->outcome == CHECK_OK && ++r->repeated.tries < REPEATS && wait_more(&w)) {
                 struct check_probe again = *p;
                 enum check_outcome outcome = attempt(&again);

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #define CHECK_GREETING "triarch check\n" /* a server sends it to each client, and to its log */
-#define CHECK_PORT     7648
+constexpr int CHECK_PORT = 7648;
 enum { CHECK_POD_PROBES = 160, CHECK_DETAIL_SIZE = 200 };
 enum { CHECK_PROBE_MAX_S = 30 }; /* the time in which all probes of a pod complete */
 

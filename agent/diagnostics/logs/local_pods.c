@@ -6,7 +6,7 @@
 #include "agent/diagnostics/logs/pod_list.h"
 #include "agent/diagnostics/logs/stamp.h"
 
-#define NO_TIME INT64_MIN
+constexpr int64_t NO_TIME = INT64_MIN;
 
 struct pod_reader {
         struct log_local *local;

@@ -3,7 +3,7 @@
 #include "agent/diagnostics/logs/remote.h"
 #include <errno.h>
 
-#define NOTABLE_OFFSET_NS (LOG_SECOND / 10)
+constexpr int64_t NOTABLE_OFFSET_NS = LOG_SECOND / 10;
 
 struct source {
         struct log_line line;

@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 /* The two streams of a container are stamped separately, so their lines can be out of order by this much. */
-#define LOG_TOLERANCE_NS LOG_SECOND
+constexpr int64_t LOG_TOLERANCE_NS = LOG_SECOND;
 
 struct pod_file {
         int fd;
@@ -20,8 +20,7 @@ struct pod_file {
         off_t size; /* when it was opened; lines that are written later may not be read */
         int64_t modified_ns;
 };
-#define POD_FILE_INIT                                                                                        \
-        { .fd = -1 }
+#define POD_FILE_INIT { .fd = -1 }
 
 /* All functions return 0 or a negative errno. -EBADMSG means that compressed data is damaged. */
 int pod_file_open(const char *path, struct pod_file *ret);

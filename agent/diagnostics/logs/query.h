@@ -5,8 +5,9 @@
 
 #include "agent/diagnostics/logs/components.h"
 
-#define LOG_SECOND  INT64_C(1000000000)
-#define LOG_FOREVER (INT64_MAX - 86400 * LOG_SECOND) /* in the year 2262; a tolerance can be added to it */
+constexpr int64_t LOG_SECOND = 1000000000;
+/* In the year 2262; a tolerance can be added to it. */
+constexpr int64_t LOG_FOREVER = INT64_MAX - 86400 * LOG_SECOND;
 
 enum { LOG_GREP_MAX = 1000, LOG_TEXT_MAX = 256 * 1024 };
 

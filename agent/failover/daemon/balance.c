@@ -9,7 +9,8 @@
 #include "vrrp/link/clock.h"
 #include <errno.h>
 
-enum { RETRY_TICKS = 50, FORWARDING_TICKS = 10, REACHABLE_INTERVALS = 5, LOG_US = 600000000 };
+enum { RETRY_TICKS = 50, FORWARDING_TICKS = 10, LOG_US = 600000000 };
+constexpr uint64_t REACHABLE_INTERVALS = 5;
 
 struct agent_balance {
         struct agent *agent;
@@ -43,8 +44,7 @@ static struct agent_group *group_of(const struct agent *a) {
 static bool is_reachable(const struct vrrp_router_status *s, uint64_t id) {
         for (size_t i = 0; i < s->n_peers; i++)
                 if (s->peers[i].id == id)
-                        return vrrp_now_us() <
-                               s->peers[i].last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us;
+                        return vrrp_now_us() < s->peers[i].last_us + REACHABLE_INTERVALS * s->interval_us;
         return false;
 }
 

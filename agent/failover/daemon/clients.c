@@ -20,9 +20,9 @@ enum {
         TICKLE_ROUNDS = 3,
         TICKLE_US = 600000,
         REST_FACTOR = 20, /* a huge conntrack table must not keep the worker busy */
-        REST_MAX_US = 10000000,
         MAX_CLIENTS = CLIENTS_PAGES * CLIENTS_PER_PAGE,
 };
+constexpr uint64_t REST_MAX_US = 10000000;
 
 /* Sized to its content, because the agent's memory is locked. */
 struct pages {
@@ -170,8 +170,7 @@ static void listed(void *arg, int r) {
         report(c, r, "list");
         if (j->forwarded.resets)
                 log_resets(c, j->forwarded.resets);
-        c->rest_us =
-                j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), (uint64_t)REST_MAX_US) : 0;
+        c->rest_us = j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), REST_MAX_US) : 0;
         if (r >= 0 && j->translates && !j->needs_rules)
                 agent_balance_unused(c->agent, j->begun_us);
         if (r >= 0 && !c->theirs.n && held_group(c->agent)) {
@@ -236,8 +235,7 @@ static uint64_t send_page(struct agent_clients *c) {
         agent_exchange_send(c->agent, 0, message, clients_encode(page, message));
         if (c->next < c->own.n)
                 return TICK_US;
-        return MAX(c->urgent ? MIN(c->own.n * URGENT_US, (uint64_t)AGENT_ROUTINE_US) : AGENT_ROUTINE_US,
-                   c->rest_us);
+        return MAX(c->urgent ? MIN(c->own.n * URGENT_US, AGENT_ROUTINE_US) : AGENT_ROUTINE_US, c->rest_us);
 }
 
 static int on_tick(sd_event_source *s, uint64_t usec, void *userdata) {

@@ -6,7 +6,7 @@
 
 enum { EVERY_US = 10000000, ACCURACY_US = 1000000 };
 /* etcd preallocates its WAL in files of 64 MB. */
-#define FREE_BYTES_MIN (UINT64_C(128) << 20)
+constexpr uint64_t FREE_BYTES_MIN = UINT64_C(128) << 20;
 enum { FILES_MIN = 16 }; /* WAL segments and snapshots need new inodes */
 
 struct disk_usage {

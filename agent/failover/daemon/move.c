@@ -4,12 +4,13 @@
 #include "vrrp/link/clock.h"
 
 /* With the sealed transport, the owner receives a message from every member in each interval. */
-enum { REACHABLE_INTERVALS = 5, MOVE_WAIT_US = 1500000 };
+constexpr uint64_t REACHABLE_INTERVALS = 5;
+enum { MOVE_WAIT_US = 1500000 };
 
 /* ---- eligible successors ---- */
 
 static bool is_reachable(const struct vrrp_router_status *s, const struct vrrp_peer *p) {
-        return p->last_us && vrrp_now_us() < p->last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us;
+        return p->last_us && vrrp_now_us() < p->last_us + REACHABLE_INTERVALS * s->interval_us;
 }
 
 /* Returns why a member cannot hold the VIP, or "" if it can. Uses the ranks, or without the

@@ -22,12 +22,13 @@ struct ifaddrs;
 struct local_addresses;
 struct lost;
 
-enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
-enum { /* for work that no event announces, and whose time is not critical */
-       AGENT_ROUTINE_US = 1000000,
+enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16 };
+constexpr uint64_t AGENT_FRESH_INTERVALS = 10;
+enum {                            /* for work that no event announces, and whose time is not critical */
        AGENT_SOON_US = 100000,    /* while a change is expected */
        AGENT_ACCURACY_US = 10000, /* of such timers */
 };
+constexpr uint64_t AGENT_ROUTINE_US = 1000000;
 
 /* The VIP keys of the sealed transport, as last read from one file. */
 struct agent_keys {

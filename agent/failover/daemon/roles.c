@@ -7,7 +7,9 @@
 #include <stdarg.h>
 #include <sys/param.h>
 
-enum { ABORT_EVERY_US = 3000000, ABORT_STEPS = 5, EARLY_ABORTS = 4 };
+enum { EARLY_ABORTS = 4 };
+constexpr unsigned ABORT_STEPS = 5;
+constexpr uint64_t ABORT_EVERY_US = 3000000;
 
 PRINTF_LIKE(3, 4) static void note(struct agent *a, int priority, const char *format, ...) {
         char text[HISTORY_REASON];
@@ -94,7 +96,7 @@ static uint64_t abort_pause_us(const struct agent *a) {
          * sends some pods back here until then. */
         if (a->takeover->roles.stuck && a->takeover->aborts < EARLY_ABORTS)
                 return KUBE_PROXY_US;
-        return (uint64_t)ABORT_EVERY_US << 2 * MIN(steps, (unsigned)ABORT_STEPS);
+        return ABORT_EVERY_US << 2 * MIN(steps, ABORT_STEPS);
 }
 
 /* ---- the rounds ---- */

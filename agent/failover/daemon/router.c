@@ -20,7 +20,7 @@ static bool is_health_move(const struct agent_group *g, enum vrrp_state from, en
                 return false;
         vrrp_router_status(g->router, &s);
         for (size_t i = 0; i < s.n_peers; i++)
-                if (s.peers[i].last_us + (uint64_t)AGENT_FRESH_INTERVALS * s.interval_us > now &&
+                if (s.peers[i].last_us + AGENT_FRESH_INTERVALS * s.interval_us > now &&
                     s.peers[i].class > own)
                         return true;
         return false;

@@ -261,9 +261,8 @@ int agent_takeover_init(struct agent *a) {
                 t->ready[i].done = on_answer;
                 t->ready[i].userdata = a;
         }
-        t->probes.timeout_us =
-                MAX(TIMEOUT_FACTOR * c->health.api_server.timeout_us, (uint32_t)USABILITY_TIMEOUT_US);
-        t->reads.late_us = MAX(c->health.api_server.timeout_us / 5 * 4, (uint32_t)READS_LATE_US);
+        t->probes.timeout_us = MAX(TIMEOUT_FACTOR * c->health.api_server.timeout_us, USABILITY_TIMEOUT_US);
+        t->reads.late_us = MAX(c->health.api_server.timeout_us / 5 * 4, READS_LATE_US);
         t->reads_probe = (struct reads_probe){ .done = on_read, .userdata = a };
         t->started_s = time(NULL);
         snprintf(t->endpoint_host, sizeof t->endpoint_host, "%s", c->endpoint_host ? c->endpoint_host : "");

@@ -6,7 +6,7 @@
 #include <math.h>
 #include <sys/param.h>
 
-#define NS_PER_S 1e9
+constexpr double NS_PER_S = 1e9;
 enum { GATHER_US = 50000 };
 
 /* Returns the corrected local time. */

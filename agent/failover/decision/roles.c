@@ -2,19 +2,20 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#define MS(n) ((uint64_t)(n)*1000)
+#define MS(n) ((uint64_t)(n) * 1000)
 
 enum {
         SLOW_MS = 100, /* etcd's heartbeat interval */
         SLOW_FACTOR = 4,
-        FAST_MS = SLOW_MS / SLOW_FACTOR,
 };
-#define SLOW_US     MS(8000) /* longer than one reading is valid, so a single stall is not enough */
-#define UNUSABLE_US MS(4000)
-#define PATIENT_US  MS(60000) /* for faults that overload, a start or planned work can explain */
-#define STUCK_US    MS(2200)  /* longer than TCP needs to resume after a second without a link */
-#define DIVERT_US   MS(10000) /* a member that is diverted by mistake must see the fault in the end */
-#define RETRY_US    MS(3000)
+constexpr unsigned FAST_MS = SLOW_MS / SLOW_FACTOR;
+constexpr uint64_t SLOW_US = MS(8000); /* longer than one reading is valid, so a single stall is not enough */
+constexpr uint64_t UNUSABLE_US = MS(4000);
+constexpr uint64_t PATIENT_US = MS(60000); /* for faults that overload, a start or planned work can explain */
+constexpr uint64_t STUCK_US = MS(2200);    /* longer than TCP needs to resume after a second without a link */
+/* A member that is diverted by mistake must see the fault in the end. */
+constexpr uint64_t DIVERT_US = MS(10000);
+constexpr uint64_t RETRY_US = MS(3000);
 
 struct view {
         const struct health_node *node;
@@ -151,7 +152,7 @@ static bool may_lead(const struct roles *r, const struct view *v, size_t i) {
                 return false;
         /* A slow leader spoils the ranks of all members, so then only the member's disk counts. */
         if (has_slow_disk(r, v->now_us))
-                return fsync_ms_of(v, i) <= MAX(r->usual_fsync_ms, (unsigned)FAST_MS);
+                return fsync_ms_of(v, i) <= MAX(r->usual_fsync_ms, FAST_MS);
         return serves(v, i);
 }
 

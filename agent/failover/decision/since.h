@@ -6,8 +6,9 @@
 #include <assert.h>
 #include <stdint.h>
 
-enum { RECENT_US = 5000000, PENALTY_US = 30000000 };
-#define FORGET_US UINT64_C(3600000000)
+enum { PENALTY_US = 30000000 };
+constexpr uint64_t RECENT_US = 5000000;
+constexpr uint64_t FORGET_US = 3600000000;
 
 static inline void track(uint64_t *since_us, bool is_true, uint64_t now_us) {
         assert(now_us > 0);

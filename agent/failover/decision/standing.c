@@ -179,7 +179,7 @@ static void add_view(struct standing *s, const struct health *h, uint64_t now_us
 
 static void update_causes(struct standing *s, const struct health *h, uint64_t now_us) {
         struct decision_facts *f = &s->facts;
-        const bool is_steady = has_lasted(s->works_since_us, 2 * (uint64_t)RECENT_US, now_us);
+        const bool is_steady = has_lasted(s->works_since_us, 2 * RECENT_US, now_us);
         /* If the holder serves, and has published its fault, vip.preempt and vip.preemptDelay apply. */
         const bool decides =
                 h->holds && f->rank != RANK_NOT_ELIGIBLE && (h->withheld || !rank_serves(f->rank));

@@ -2,13 +2,14 @@
 #include "agent/base/util/macros.h"
 #include <sys/param.h>
 
-#define SEC(n) ((uint64_t)(n)*1000000)
+#define SEC(n) ((uint64_t)(n) * 1000000)
 
-#define CLOCK_RECOVERY_US SEC(60)
-#define REST_US           SEC(10)
-#define REPEATED_REST_US  SEC(30)
+constexpr uint64_t CLOCK_RECOVERY_US = SEC(60);
+constexpr uint64_t REST_US = SEC(10);
+constexpr uint64_t REPEATED_REST_US = SEC(30);
 
-enum { HOLD_HARD_INTERVALS = 5, REFUSED_COUNT = 2, OFFSET_COUNT = 2, ONE_MOVE_US = 2000000, BY_FALL = 0 };
+enum { REFUSED_COUNT = 2, OFFSET_COUNT = 2, ONE_MOVE_US = 2000000, BY_FALL = 0 };
+constexpr uint64_t HOLD_HARD_INTERVALS = 5;
 
 /* Rules for when a check's fault changes its status. A rule applies after at least `same` consecutive
  * results with this outcome and at least `any` consecutive faulty results (BY_FALL: the configured
@@ -68,7 +69,7 @@ static uint64_t hold_us(const struct health *h, enum health_check c) {
         const struct health_item *i = &h->item[c];
 
         if (!i->known || i->hard)
-                return (uint64_t)HOLD_HARD_INTERVALS * h->params.interval_us;
+                return HOLD_HARD_INTERVALS * h->params.interval_us;
         return c == HEALTH_CLOCK ? CLOCK_RECOVERY_US : HEALTH_RECOVERY_US;
 }
 

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <sys/param.h>
 
-enum { BETTER_FACTOR = 2 };
+constexpr double BETTER_FACTOR = 2;
 
 bool evidence_clock_has_source(enum clock_verdict verdict) {
         return verdict == CLOCK_GOOD || verdict == CLOCK_OFFSET;

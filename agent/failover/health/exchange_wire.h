@@ -87,7 +87,7 @@ enum {
         EXCHANGE_MAX = 512,    /* size of a whole message */
         EXCHANGE_GROUPS = 256, /* virtual router IDs */
 };
-#define EXCHANGE_DISTANCE_NONE UINT32_MAX /* not synchronized, so the error is unbounded */
+constexpr uint32_t EXCHANGE_DISTANCE_NONE = UINT32_MAX; /* not synchronized, so the error is unbounded */
 
 enum exchange_type {
         EXCHANGE_REPORT = 1,

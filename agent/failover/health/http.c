@@ -14,7 +14,7 @@ DEFINE_CLEANUP(CURLU *, curl_url_cleanup)
  * timeout. */
 enum { DROPPED_MAX = 4 << 20 };
 /* libcurl's default is four for each call in flight, so the last call of a round would close most of them. */
-enum { CONNECTIONS_KEPT = 32 };
+constexpr long CONNECTIONS_KEPT = 32;
 
 struct http {
         sd_event *loop;
@@ -216,7 +216,7 @@ int http_new(sd_event *loop, struct http **ret) {
         r = sd_event_add_time_relative(loop, &h->timer, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US, on_timer, h);
         if (r < 0 || (r = sd_event_source_set_enabled(h->timer, SD_EVENT_OFF)) < 0)
                 return r;
-        curl_multi_set(h->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT);
+        curl_multi_set(h->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_KEPT);
         curl_multi_set(h->multi, CURLMOPT_SOCKETFUNCTION, socket_wanted);
         curl_multi_set(h->multi, CURLMOPT_SOCKETDATA, h);
         curl_multi_set(h->multi, CURLMOPT_TIMERFUNCTION, timer_wanted);

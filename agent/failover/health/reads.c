@@ -6,9 +6,9 @@ enum {
         HOLDER_US = 500000,
         ROUTINE_US = 1000000,
         WAITING_STEP_US = 100000,
-        LONG_WAIT_US = 1000000,
         REFUSED_PAUSE_US = 10000000,
 };
+constexpr uint32_t LONG_WAIT_US = 1000000;
 
 bool reads_are_late(const struct reads *r, uint64_t now_us) {
         return r->waiting_us && now_us >= r->waiting_us + r->late_us;
@@ -37,7 +37,7 @@ static bool another_stalls(const struct takeover *t, size_t self) {
 }
 
 static void note_long_wait(struct reads *r, uint64_t now_us) {
-        if (r->waiting_us && now_us >= r->waiting_us + MAX((uint32_t)LONG_WAIT_US, 2 * r->late_us))
+        if (r->waiting_us && now_us >= r->waiting_us + MAX(LONG_WAIT_US, 2 * r->late_us))
                 r->long_wait_us = now_us;
 }
 

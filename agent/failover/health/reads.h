@@ -13,7 +13,7 @@
 
 /* One request may be lost for a reason of its own, so further ones follow while it waits. */
 enum { READS_PENDING = 3, READS_TIMEOUT_US = 2900000 };
-enum { READS_LATE_US = 400000 }; /* the default, and the minimum */
+constexpr uint32_t READS_LATE_US = 400000; /* the default, and the minimum */
 /* Stalls that end closer together may have one cause: after an election, each etcd member repeats a read
  * within 0.5 s. */
 enum { READS_SPREAD_US = 1200000 };

@@ -4,7 +4,7 @@
 #include "agent/base/common/jread.h"
 
 enum { FIELDS = 25 };
-#define NUMBER_MAX (INT64_C(1) << 40) /* a time in milliseconds still fits */
+constexpr int64_t NUMBER_MAX = INT64_C(1) << 40; /* a time in milliseconds still fits */
 
 struct table {
         struct jread_field v[FIELDS + 1];

@@ -2,8 +2,8 @@
 #include "agent/failover/health/exchange_wire.h"
 #include "agent/failover/health/wire_text.h"
 
-#define FNV_BASIS UINT32_C(2166136261)
-#define FNV_PRIME UINT32_C(16777619)
+constexpr uint32_t FNV_BASIS = 2166136261;
+constexpr uint32_t FNV_PRIME = 16777619;
 enum { LEADS = 1, WITHDREW = 2, READS_STALL = 4, READS_QUICK = 8, STUCK = 16, RELIEVED = 32 };
 
 uint32_t takeover_checksum(uint8_t vrid, const struct vrrp_ip *vip) {
@@ -25,9 +25,8 @@ static void write_answers(struct vrrp_writer *w, const struct takeover_answers *
 }
 
 static void write_rest(struct vrrp_writer *w, uint8_t routes, const struct takeover_roles *roles) {
-        static const unsigned reads[] = {
-                [TAKEOVER_READS_STALL] = READS_STALL, [TAKEOVER_READS_QUICK] = READS_QUICK
-        };
+        static const unsigned reads[] = { [TAKEOVER_READS_STALL] = READS_STALL,
+                                          [TAKEOVER_READS_QUICK] = READS_QUICK };
         const unsigned flags = (roles->leads ? LEADS : 0U) | (roles->withdrew ? WITHDREW : 0U) |
                                reads[roles->reads] | (roles->stuck ? STUCK : 0U) |
                                (roles->relieved ? RELIEVED : 0U);

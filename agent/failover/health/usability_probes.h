@@ -11,7 +11,7 @@
 
 /* A target is a position in the member list, or the VIP. */
 enum { USABILITY_VIP = VRRP_LIST_MEMBERS, USABILITY_TARGETS };
-enum { USABILITY_TIMEOUT_US = 2500000 }; /* the default, and the minimum */
+constexpr uint32_t USABILITY_TIMEOUT_US = 2500000; /* the default, and the minimum */
 
 struct usability_probes { /* set the first two fields, and zero the rest, also when the member list changes */
         uint32_t timeout_us;

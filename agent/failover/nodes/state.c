@@ -5,7 +5,7 @@
 #include <errno.h>
 
 enum { WORD_SIZE = 32, FILE_MAX = 64 * 1024 };
-#define TIME_MAX (INT64_C(1) << 40)
+constexpr int64_t TIME_MAX = INT64_C(1) << 40;
 
 const char *const loss_mode_words[LOSS_MODES] = {
         [NODE_FAILOVER_REPORT] = "report",

@@ -8,7 +8,8 @@ enum {
         CURRENT_US = 10000000, /* a port can also fail by itself */
 };
 enum { RETURN_US = 30000000, RETURN_UNASSIGNED_US = 500000 };
-enum { PRIORITY_STEP = 20, PRIORITY_LEAST = 10, REACHABLE_INTERVALS = 2 };
+enum { PRIORITY_STEP = 20, PRIORITY_LEAST = 10 };
+constexpr uint64_t REACHABLE_INTERVALS = 2;
 enum { LOWERED_PREFERRED = 8 }; /* the highest of the lowered priorities, which are below PRIORITY_LEAST */
 enum { LOWERED_LEAST = 1 };
 
@@ -159,7 +160,7 @@ const struct vrrp_peer *placement_better_peer(const struct vrrp_router_status *s
                 const struct vrrp_list_member *m = vrrp_list_find(list, p->id);
 
                 if (m && !m->witness && p->gen == s->gen && p->last_us &&
-                    now_us < p->last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us &&
+                    now_us < p->last_us + REACHABLE_INTERVALS * s->interval_us &&
                     outranks(p, best ? best : &self))
                         best = p;
         }

@@ -14,18 +14,18 @@ enum { HTTP_CONTENT_TOO_LARGE = 413 }; /* libmicrohttpd renamed its constant in 
 static_assert(CONTROL_BODY_MAX == 4096);
 
 enum {
-        MAX_CONNECTIONS = 32,
-        CONNECTION_MEMORY = 16 * 1024,
-        CONNECTION_TIMEOUT_S = 3,
         ACCURACY_US = 1000,
-        REMOTE_PER_ADDRESS = 8, /* connections */
-        CPU_DIVISOR = 20,       /* a TCP server gets one part in this many of a CPU */
-        BURST_US = 2000000,     /* it can save up its share for this long */
+        CPU_DIVISOR = 20,   /* a TCP server gets one part in this many of a CPU */
+        BURST_US = 2000000, /* it can save up its share for this long */
         PAUSE_MIN_US = 20000,
         /* A close with unread input is a TCP reset, which can discard the response. So a body that is a
          * little too large is still read to its end. */
         DISCARD_MAX = 64 * 1024,
 };
+constexpr unsigned REMOTE_PER_ADDRESS = 8; /* connections */
+constexpr unsigned CONNECTION_TIMEOUT_S = 3;
+constexpr size_t CONNECTION_MEMORY = 16 * 1024;
+constexpr unsigned MAX_CONNECTIONS = 32;
 
 struct control {
         struct MHD_Daemon *server;
@@ -343,13 +343,12 @@ static int start(sd_event *loop, int fd, struct control *c, struct control **ret
         int r;
 
         c->listening = fd;
-        c->server = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_request, c,
-                                     MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
-                                     (unsigned)MAX_CONNECTIONS, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-                                     (size_t)CONNECTION_MEMORY, MHD_OPTION_CONNECTION_TIMEOUT,
-                                     (unsigned)CONNECTION_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED,
-                                     on_completed, c, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-                                     c->remote ? (unsigned)REMOTE_PER_ADDRESS : 0U, MHD_OPTION_END);
+        c->server = MHD_start_daemon(
+                MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_request, c,
+                MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, MAX_CONNECTIONS,
+                MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY, MHD_OPTION_CONNECTION_TIMEOUT,
+                CONNECTION_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, on_completed, c,
+                MHD_OPTION_PER_IP_CONNECTION_LIMIT, c->remote ? REMOTE_PER_ADDRESS : 0U, MHD_OPTION_END);
         if (!c->server) {
                 close(fd);
                 return -ENOMEM;

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <limits.h>
 
-#define TIME_MAX_MS         (INT64_C(1) << 46) /* in the year 4199 */
+constexpr int64_t TIME_MAX_MS = INT64_C(1) << 46; /* in the year 4199 */
 #define TIME(field, member) JFIELD_INT((field), &(member), 0, TIME_MAX_MS)
 
 char *events_render(const struct history *h, const struct timeline *t, int64_t now_ms) {

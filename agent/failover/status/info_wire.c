@@ -6,7 +6,7 @@
 
 enum { FLAG_IPV6 = 1, FLAG_SERVICE = 2 };
 enum { NUMBER_SIZE = 5, SHARED_BITS = (1 << SUBJECTS_SHARED) - 1 };
-#define NUMBER_MAX ((UINT64_C(1) << 8 * NUMBER_SIZE) - 1)
+constexpr uint64_t NUMBER_MAX = (UINT64_C(1) << 8 * NUMBER_SIZE) - 1;
 
 static void write_number(struct vrrp_writer *w, uint64_t n) {
         vrrp_write_uint(w, MIN(n, NUMBER_MAX), NUMBER_SIZE);

@@ -2,8 +2,8 @@
 #include "agent/lifecycle/adopt/keepalived_priv.h"
 
 enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };
-#define INTERVAL_MAX_US  UINT64_C(40950000)
-#define INTERVAL_STEP_US UINT64_C(10000)
+constexpr uint64_t INTERVAL_MAX_US = 40950000;
+constexpr uint64_t INTERVAL_STEP_US = 10000;
 
 /* ---- the election ---- */
 
@@ -12,7 +12,7 @@ enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };
  * The behavior was measured with keepalived 2.2.7. */
 
 enum { PRIORITY_MAX = 254, PRIORITY_DEFAULT = 100 };
-#define PREEMPT_DELAY_MAX UINT64_C(1000)
+constexpr uint64_t PREEMPT_DELAY_MAX = 1000;
 
 static int take_state(struct keepalived_parsing *p, const struct kstatement *s) {
         const char *state = s->n_words > 1 ? s->words[1] : "";

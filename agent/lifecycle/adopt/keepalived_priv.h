@@ -6,7 +6,7 @@
 #include "agent/lifecycle/adopt/ktree.h"
 
 enum { KEEPALIVED_OWNER = 255 };
-#define KEEPALIVED_SECOND_US         UINT64_C(1000000)
+constexpr uint64_t KEEPALIVED_SECOND_US = 1000000;
 #define KEEPALIVED_THREE_INTERVALS   "triarch takes over after three intervals plus the skew time"
 #define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the VIP on its own schedule"
 #define KEEPALIVED_SAFE_CHANGE                                                                               \

@@ -2,8 +2,8 @@
 #include <sys/param.h>
 
 /* The deadlines of the reasons that only the wait's own limit ends. A node that is out is named first. */
-#define UNTIL_RETURN (RULE_NO_DEADLINE - 1)
-#define UNTIL_TURN   (RULE_NO_DEADLINE - 2)
+constexpr int64_t UNTIL_RETURN = RULE_NO_DEADLINE - 1;
+constexpr int64_t UNTIL_TURN = RULE_NO_DEADLINE - 2;
 
 /* A removal or a ticket ends with its process, so it is renewed every few seconds. A master is silent while
  * it reboots. */
@@ -11,7 +11,7 @@ void rule_expire(struct rule_facts *f, struct rule_memory *m) {
         for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
                 struct absence *a = &f->record.v[i];
                 struct rule_sighting *seen = &m->sightings[i];
-                const bool is_old = llabs(f->now_s - a->since_s) >= MAX(f->limit_s, (int64_t)RULE_LIMIT_S);
+                const bool is_old = llabs(f->now_s - a->since_s) >= MAX(f->limit_s, RULE_LIMIT_S);
                 const bool is_rewritten = seen->since_s != a->since_s;
                 const int64_t seen_s = is_rewritten ? f->uptime_s : seen->uptime_s;
                 bool is_silent;

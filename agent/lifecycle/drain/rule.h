@@ -10,14 +10,14 @@
 #include "agent/lifecycle/drain/deadline.h"
 
 enum {
-        RULE_LIMIT_S = 900,   /* the default of --application-timeout */
         RULE_DOUBT_S = 20,    /* for a controller or the scheduler to act, and for a command to renew */
         RULE_API_S = 30,      /* for an API that fails */
         RULE_RECREATE_S = 60, /* for a controller of an unknown kind to replace an evicted pod */
         RULE_PAUSE_S = 180,   /* without a reason to wait, after which the next wait is a new one */
         RULE_SKEW_S = 180,    /* by which another master's clock may be behind */
 };
-#define RULE_NO_DEADLINE INT64_MAX
+constexpr int64_t RULE_LIMIT_S = 900; /* the default of --application-timeout */
+constexpr int64_t RULE_NO_DEADLINE = INT64_MAX;
 
 enum replica_state {
         REPLICA_DOWN,

@@ -7,12 +7,13 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#define SECOND_US      INT64_C(1000000)
-#define REST_FACTOR    4 /* times the duration of a survey, so that a wait uses little of the API server */
-#define REST_MAX_US    (8 * SECOND_US)
-#define RETRY_US       (2 * SECOND_US)
-#define RETRY_PAUSE_MS 50
-#define TIMEOUT_MAX_US (SECOND_US * 24 * 3600)
+constexpr int64_t SECOND_US = 1000000;
+/* A pause lasts this many times as long as the survey, so that a wait uses little of the API server. */
+constexpr int REST_FACTOR = 4;
+constexpr int64_t REST_MAX_US = 8 * SECOND_US;
+constexpr int64_t RETRY_US = 2 * SECOND_US;
+constexpr int RETRY_PAUSE_MS = 50;
+constexpr int64_t TIMEOUT_MAX_US = SECOND_US * 24 * 3600;
 
 enum { RENEW_S = 60, RENEW_SOON_S = 5 }; /* the second is for a removal or a ticket: see rule_expire() */
 enum { CLOSE_S = 60 };

@@ -13,8 +13,8 @@
 #include <time.h>
 
 #define ATTEMPT_FILE "defragment.json"
-#define SPARE        (UINT64_C(128) << 20) /* for etcd's WAL, which keeps growing meanwhile */
-#define BRIEF        (UINT64_C(32) << 20)  /* etcd copies this much in about a second */
+constexpr uint64_t SPARE = UINT64_C(128) << 20; /* for etcd's WAL, which keeps growing meanwhile */
+constexpr uint64_t BRIEF = UINT64_C(32) << 20;  /* etcd copies this much in about a second */
 
 enum { WORK_MS = 600000, HOUR_S = 3600, DAY_S = 86400 };
 /* A member that is full of live data is blocked for at most a twentieth of the time. */

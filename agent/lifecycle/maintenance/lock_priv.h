@@ -7,19 +7,20 @@
 #include <assert.h>
 #include <string.h>
 
-#define LOCK_S(s) ((s)*UINT64_C(1000000))
+#define LOCK_S(s) ((s) * UINT64_C(1000000))
 
-#define LOCK_FRESH_US   LOCK_S(15)   /* rule 6: maximum age of a probe at a stop */
-#define LOCK_CONFIRM_US LOCK_S(60)   /* rule 4: maximum age of the record's last write at a stop */
-#define LOCK_BEAT_US    LOCK_S(120)  /* heartbeat interval of a holder whose lock can be taken over */
-#define LOCK_SILENT_US  LOCK_S(600)  /* rule 4 */
-#define LOCK_SETTLE_US  LOCK_S(120)  /* rule 3 */
-#define LOCK_BRIEF_US   LOCK_S(2)    /* rule 3 */
-#define LOCK_GAP_US     LOCK_S(30)   /* maximum gap between two probes of one verification */
-#define LOCK_TIMEOUT_US LOCK_S(900)  /* until a pending verification becomes "unknown" */
-#define LOCK_LATER_US   LOCK_S(3600) /* until an inconclusive step is retried */
-#define LOCK_SOON_US    LOCK_S(10)   /* probe interval during a step */
-#define LOCK_IDLE_US    LOCK_S(60)   /* probe interval outside a step */
+constexpr uint64_t LOCK_FRESH_US = LOCK_S(15); /* rule 6: maximum age of a probe at a stop */
+/* Rule 4: the maximum age of the record's last write at a stop. */
+constexpr uint64_t LOCK_CONFIRM_US = LOCK_S(60);
+constexpr uint64_t LOCK_BEAT_US = LOCK_S(120);    /* heartbeat of a holder whose lock can be taken over */
+constexpr uint64_t LOCK_SILENT_US = LOCK_S(600);  /* rule 4 */
+constexpr uint64_t LOCK_SETTLE_US = LOCK_S(120);  /* rule 3 */
+constexpr uint64_t LOCK_BRIEF_US = LOCK_S(2);     /* rule 3 */
+constexpr uint64_t LOCK_GAP_US = LOCK_S(30);      /* maximum gap between two probes of one verification */
+constexpr uint64_t LOCK_TIMEOUT_US = LOCK_S(900); /* until a pending verification becomes "unknown" */
+constexpr uint64_t LOCK_LATER_US = LOCK_S(3600);  /* until an inconclusive step is retried */
+constexpr uint64_t LOCK_SOON_US = LOCK_S(10);     /* probe interval during a step */
+constexpr uint64_t LOCK_IDLE_US = LOCK_S(60);     /* probe interval outside a step */
 enum { LOCK_TRIES = 3 };
 
 static inline bool lock_same(const char *a, const char *b) {

@@ -1,9 +1,10 @@
 /* Rule 12: freeing space while etcd is full and the lock cannot be written. */
 #include "agent/lifecycle/maintenance/lock_priv.h"
 
-#define SETTLE_US  (LOCK_FRESH_US + LOCK_S(3)) /* plus the time a request needs to reach its member */
-#define STANDBY_US LOCK_S(20)                  /* then it continues even while holding the VIP */
-#define AGAIN_US   LOCK_S(4)
+/* The 3 s are for a request to reach its member. */
+constexpr uint64_t SETTLE_US = LOCK_FRESH_US + LOCK_S(3);
+constexpr uint64_t STANDBY_US = LOCK_S(20); /* then it continues even while holding the VIP */
+constexpr uint64_t AGAIN_US = LOCK_S(4);
 
 static void wait_for(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
         lock_wait(f, a, why, whom);

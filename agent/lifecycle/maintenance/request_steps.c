@@ -3,7 +3,7 @@
 #include "agent/lifecycle/maintenance/work.h"
 #include <stdio.h>
 
-#define SETTLE_S ((int64_t)(LOCK_SETTLE_US / 1000000))
+constexpr int64_t SETTLE_S = (int64_t)(LOCK_SETTLE_US / 1000000);
 
 static const struct {
         const char *task;

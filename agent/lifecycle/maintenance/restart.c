@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define DAY_S INT64_C(86400)
+constexpr int64_t DAY_S = 86400;
 
 /* The same grace period that the kubelet gives its pods. */
 enum { GRACE_S = 30 };

@@ -20,9 +20,9 @@
 enum { REST_MS = 1000 };   /* between two checks of *stop while etcd is unavailable */
 enum { WATCH_MS = 60000 }; /* the longest watch */
 enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
-#define POLL_MIN_US UINT64_C(500000) /* during a rollout an operator is watching */
-#define POLL_MAX_US UINT64_C(10000000)
-#define GAP_MAX_US  UINT64_C(900000000) /* anything longer is an outage, not a gap */
+constexpr uint64_t POLL_MIN_US = 500000; /* during a rollout an operator is watching */
+constexpr uint64_t POLL_MAX_US = 10000000;
+constexpr uint64_t GAP_MAX_US = 900000000; /* anything longer is an outage, not a gap */
 
 /* A request first completes the step in the journal. */
 static void choose_member(struct runner *r) {

@@ -5,7 +5,8 @@
 #include "agent/lifecycle/readdress/priv.h"
 #include "pki/ossl.h"
 
-enum { PAUSE_MS = 700, SLOW_PAUSE_MS = 3000, SLOW_AFTER_S = 60 };
+enum { PAUSE_MS = 700, SLOW_PAUSE_MS = 3000 };
+constexpr double SLOW_AFTER_S = 60;
 
 static bool is_self(const struct readdress_journal *j, size_t i) {
         return vrrp_ip_equal(&j->masters[i], &j->address);

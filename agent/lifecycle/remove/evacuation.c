@@ -4,7 +4,7 @@
 #include "agent/base/common/progress.h"
 #include <signal.h>
 
-#define SECOND_US INT64_C(1000000)
+constexpr int64_t SECOND_US = 1000000;
 
 enum { PAUSE_MS = 1000 };
 

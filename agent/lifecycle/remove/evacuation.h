@@ -6,7 +6,7 @@
 #include "agent/lifecycle/drain/sequence.h"
 #include "agent/lifecycle/remove/assessment.h"
 
-#define EVACUATION_TIMEOUT_US UINT64_C(300000000)
+constexpr uint64_t EVACUATION_TIMEOUT_US = 300000000;
 
 struct evacuation_options {
         uint64_t timeout_us;            /* of the drain */

@@ -14,7 +14,7 @@
 
 enum { POLL_MS = 1000 };
 /* The limit for errors in a row, and for the wait for the lock. It covers a restart of the API server. */
-#define PATIENCE_US UINT64_C(30000000)
+constexpr uint64_t PATIENCE_US = 30000000;
 
 struct job {
         struct facts_etcd etcd;

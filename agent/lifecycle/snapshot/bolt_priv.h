@@ -4,7 +4,7 @@
 
 #include "agent/lifecycle/snapshot/bolt.h"
 
-#define BOLT_MAGIC UINT32_C(0xed0cdaed)
+constexpr uint32_t BOLT_MAGIC = 0xed0cdaed;
 enum { BOLT_VERSION = 2, BOLT_IS_BUCKET = 1, BOLT_MAX_KEY = 32768, BOLT_MAX_DEPTH = 32 };
 enum bolt_kind { BOLT_BRANCH = 1, BOLT_LEAF = 2, BOLT_META = 4, BOLT_FREELIST = 16 };
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DAY_S INT64_C(86400)
+constexpr int64_t DAY_S = 86400;
 
 static int64_t day_of(int64_t time_s) {
         return time_s / DAY_S;

@@ -29,7 +29,7 @@
 #define BUNDLE_IMAGES     "images"
 #define BUNDLE_IMAGES_TAR "images.tar" /* agent/machine/runtime/image_archive.h */
 
-#define BUNDLE_MAX_FILE_SIZE (INT64_C(1) << 40)
+constexpr int64_t BUNDLE_MAX_FILE_SIZE = INT64_C(1) << 40;
 enum { BUNDLE_NAME = 64, BUNDLE_MAX_FILES = 96, BUNDLE_MAX_MANIFEST = 256 << 10 };
 
 enum runtime_part { RUNTIME_PART_CONTAINERD, RUNTIME_PART_RUNC, RUNTIME_PART_CNI, RUNTIME_PARTS };

@@ -8,13 +8,14 @@
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
 
-#define ACCEPT           "Accept: " OCI_INDEX ", " DOCKER_INDEX ", " OCI_MANIFEST ", " DOCKER_SCHEMA ", */*"
-#define MAX_UNKNOWN_SIZE (UINT64_C(1) << 30)
+#define ACCEPT "Accept: " OCI_INDEX ", " DOCKER_INDEX ", " OCI_MANIFEST ", " DOCKER_SCHEMA ", */*"
+constexpr uint64_t MAX_UNKNOWN_SIZE = UINT64_C(1) << 30;
 
 /* A silent connection is usually lost. But a caching mirror sends nothing until it has fetched the file
  * itself, so the attempt after one without progress waits for minutes. */
 enum { STALL_S = 30, PATIENT_STALL_S = 300 };
-enum { TRIES = 4, CONNECT_S = 20, MAX_REDIRECTS = 10, RETRY_PAUSE_MS = 250 };
+enum { TRIES = 4, MAX_REDIRECTS = 10, RETRY_PAUSE_MS = 250 };
+constexpr long CONNECT_S = 20;
 enum { MAX_RETRY_AFTER_S = 60, GRANTS = 4, MAX_TOKEN = 1 << 16 };
 
 /* An authorization for a repository or a single URL; see challenge_extent(). */
@@ -174,7 +175,7 @@ static void set_options(struct transfer *t, struct curl_slist *headers, const ch
         curl_set(easy, CURLOPT_USERAGENT, "triarch");
         curl_set(easy, CURLOPT_HTTPHEADER, headers);
         curl_set(easy, CURLOPT_RANGE, t->offset ? range : NULL);
-        curl_set(easy, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
+        curl_set(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
         curl_set(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_set(easy, CURLOPT_LOW_SPEED_TIME, (long)(t->patient ? PATIENT_STALL_S : STALL_S));
         curl_set(easy, CURLOPT_ERRORBUFFER, t->web->why);

@@ -14,7 +14,7 @@
 #define LIMIT_PATH  "/proc/sys/fs/inotify/max_user_instances"
 #define REMEDY_FILE "/etc/sysctl.d/zz-inotify.conf"
 
-enum { WANTED = 8192 }; /* as in Talos, Kubespray and kOps */
+constexpr long WANTED = 8192; /* as in Talos, Kubespray and kOps */
 enum { WARN_PERCENT = 80, USED_BY_SERVICES = 20 };
 
 /* Returns 0 if it is unknown. */
@@ -30,8 +30,8 @@ static long current_limit(const char *root) {
 static void raise_now(struct phase_ctx *ctx, long before) {
         CLEANUP(closep) int fd = open(LIMIT_PATH, O_WRONLY | O_CLOEXEC);
 
-        if (fd >= 0 && dprintf(fd, "%d\n", WANTED) > 0) {
-                printf("[host] set " KEY " to %d (was %ld)\n", WANTED, before);
+        if (fd >= 0 && dprintf(fd, "%ld\n", WANTED) > 0) {
+                printf("[host] set " KEY " to %ld (was %ld)\n", WANTED, before);
                 ctx->made++;
         } else if (errno == EROFS) { /* normal in a container */
                 printf("[host] " KEY
@@ -52,13 +52,13 @@ int host_inotify(struct phase_ctx *ctx, struct error *e) {
         sysctl_at_boot(ctx->root, KEY, &boot);
         if (boot.state == SYSCTL_SET && boot.value < WANTED)
                 host_warn("%s:%u sets " KEY
-                          " to %ld at each boot, and each container needs one instance. %d is recommended",
+                          " to %ld at each boot, and each container needs one instance. %ld is recommended",
                           boot.file, boot.line, boot.value, WANTED);
         /* A higher value may come from the kernel's command line. */
         snprintf(text, sizeof text,
                  "# Written by triarch; `triarch reset` removes it. Any other file overrides it.\n" KEY
                  " = %ld\n",
-                 MAX(MAX(now, boot.value), (long)WANTED));
+                 MAX(MAX(now, boot.value), WANTED));
         if (!root_has_entry(ctx->root, HOST_INOTIFY_FILE))
                 r = managed_own(ctx, "host", HOST_INOTIFY_FILE, text, e);
         if (r < 0)
@@ -126,5 +126,5 @@ void host_inotify_verify(const struct phase_ctx *ctx, struct node_findings *out)
                           limit);
         if (boot.state != SYSCTL_UNKNOWN)
                 node_findings_remedy(out, "echo " KEY "=%ld >>" REMEDY_FILE " && sysctl -p " REMEDY_FILE,
-                                     MAX(boot.value, (long)WANTED));
+                                     MAX(boot.value, WANTED));
 }

@@ -2,7 +2,8 @@
 #include <stddef.h>
 #include <string.h>
 
-enum { SECOND_US = 1000000, RESET_AFTER_S = 600 };
+constexpr int64_t SECOND_US = 1000000;
+constexpr int64_t RESET_AFTER_S = 600;
 
 static struct enroll_source *find(struct enroll_sources *s, struct vrrp_ip address) {
         for (size_t i = 0; i < s->n; i++)
@@ -40,7 +41,7 @@ struct enroll_source *enroll_source_enter(struct enroll_sources *s, struct vrrp_
         }
         if (v->active >= ENROLL_PER_SOURCE)
                 return NULL;
-        if (now_us - v->seen_us > (int64_t)RESET_AFTER_S * SECOND_US)
+        if (now_us - v->seen_us > RESET_AFTER_S * SECOND_US)
                 v->wrong = 0;
         v->active++;
         v->seen_us = now_us;

@@ -1,6 +1,7 @@
 #include "agent/setup/init/crash_loop.h"
 
-enum { KUBELET_EXITS = 2, KUBELET_GRACE_S = 15, SHORT_LIFE_US = 15000000, BACK_OFF_US = 10000000 };
+enum { KUBELET_EXITS = 2, SHORT_LIFE_US = 15000000, BACK_OFF_US = 10000000 };
+constexpr double KUBELET_GRACE_S = 15;
 
 bool crash_loop_kubelet(struct kubelet_exits *k, unsigned counter, double elapsed_s) {
         bool exited = k->sampled && counter > k->counter;

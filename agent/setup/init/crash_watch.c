@@ -4,8 +4,10 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/machine/runtime/pod_reason.h"
 
-enum { FIRST_CHECK_S = 3, CHECK_S = 1, KUBELET_LOG_S = 600, SECOND_US = 1000000 };
-enum { CONFIRM_S = 2, STABLE_S = 10, CONFIRM_LIMIT_US = 60 * SECOND_US, CONFIRM_PAUSE_MS = 250 };
+enum { FIRST_CHECK_S = 3, KUBELET_LOG_S = 600, SECOND_US = 1000000 };
+enum { STABLE_S = 10, CONFIRM_LIMIT_US = 60 * SECOND_US, CONFIRM_PAUSE_MS = 250 };
+constexpr double CHECK_S = 1;
+constexpr double CONFIRM_S = 2;
 
 static const char *const pod_names[CRASH_PODS] = { "etcd", "kube-apiserver", "kube-controller-manager",
                                                    "kube-scheduler" };

@@ -13,7 +13,9 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-enum { TRY_TIMEOUT_MS = 2000, PAUSE_MS = 100, REPORT_S = 10, POLL_MS = 1000 };
+enum { PAUSE_MS = 100, POLL_MS = 1000 };
+constexpr int REPORT_S = 10;
+constexpr long TRY_TIMEOUT_MS = 2000;
 
 /* A URL that is probed repeatedly, and its latest result. */
 struct probe {
@@ -42,7 +44,7 @@ static int probe_open(struct probe *p) {
         if (!(p->curl = curl_easy_init()))
                 return -ENOMEM;
         curl_defaults(p->curl, p->url, "http,https");
-        curl_set(p->curl, CURLOPT_TIMEOUT_MS, (long)TRY_TIMEOUT_MS);
+        curl_set(p->curl, CURLOPT_TIMEOUT_MS, TRY_TIMEOUT_MS);
         curl_set(p->curl, CURLOPT_FRESH_CONNECT, 1L);
         curl_set(p->curl, CURLOPT_FORBID_REUSE, 1L);
         curl_set(p->curl, CURLOPT_WRITEFUNCTION, keep_start);

@@ -8,7 +8,8 @@
 
 /* With flannel, CoreDNS starts only after flannel's containers and the Node's next status update. The
  * readiness probes of both add up to 25 s. */
-enum { LIMIT_S = 20, FLANNEL_LIMIT_S = 90 };
+constexpr int LIMIT_S = 20;
+constexpr int FLANNEL_LIMIT_S = 90;
 enum { CALL_MS = 10000, PAUSE_MS = 500 };
 enum { STEADY_ROUNDS = 4 }; /* a pod without a readiness probe is ready for a moment before it crashes */
 

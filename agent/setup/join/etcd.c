@@ -4,7 +4,8 @@
 #include "agent/state/members/minority.h"
 #include <errno.h>
 
-enum { PAUSE_MS = 50, BRISK_S = 10, LATE_PAUSE_MS = 300 };
+enum { PAUSE_MS = 50, LATE_PAUSE_MS = 300 };
+constexpr double BRISK_S = 10;
 
 static void own_url(const struct join *join, unsigned port, char out[256]) {
         bool ipv6 = strchr(join->state.address, ':') != NULL;

@@ -13,8 +13,8 @@
 
 #include "agent/base/clients/etcd.h"
 
-#define LEARNER_NOTES  "/triarch/learners/"
-#define LEARNER_SILENT UINT64_MAX
+#define LEARNER_NOTES "/triarch/learners/"
+constexpr uint64_t LEARNER_SILENT = UINT64_MAX;
 enum { LEARNER_CAUSE_SIZE = 600 };
 
 struct learner_note {

@@ -6,7 +6,8 @@
 #include <sched.h>
 #include <sys/param.h>
 
-enum { MILLION = 1000000, MILLICORES = 1000, DEFAULT_MAX_PODS = 110 };
+enum { MILLICORES = 1000, DEFAULT_MAX_PODS = 110 };
+constexpr int MILLION = 1000000;
 
 const struct allocatable_setting allocatable_settings[] = {
         { "kubeReserved", "kube-reserved", "=" },        { "systemReserved", "system-reserved", "=" },

@@ -9,8 +9,8 @@
 enum {
         CALL_MS = 1200,
         RETRY_MS = 200,
-        TOO_LATE_S = 3, /* kube-proxy would no longer learn of it in time */
 };
+constexpr double TOO_LATE_S = 3; /* kube-proxy would no longer learn of it in time */
 
 static void list_pods(struct kube *k, const char *node, struct halt_pods *ret) {
         const struct kube_query pods = { .ref = { .api_version = "v1", .kind = "Pod" },

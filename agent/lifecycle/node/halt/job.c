@@ -12,12 +12,12 @@
 enum {
         POLL_MS = 500,
         PROBE_MS = 3000,   /* for a request to an API that was down when the shutdown began */
-        PROBE_S = 5,       /* for all of them */
-        MARK_S = 20,       /* then the pod is deleted without the condition */
         CONTROLLER_S = 40, /* covers a slow API, and the election of another controller manager */
         BACKLOG_S = 20,    /* for a Job controller that is busy with the other pods of the node */
         REPORT_S = 15,
 };
+constexpr double PROBE_S = 5; /* for all requests with PROBE_MS */
+constexpr double MARK_S = 20; /* then the pod is deleted without the condition */
 
 /* ---- the pod in the API ---- */
 

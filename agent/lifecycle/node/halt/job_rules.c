@@ -7,10 +7,10 @@
 #define FINALIZER "batch.kubernetes.io/job-tracking"
 
 enum {
-        RENEWALS = 2,    /* they are 2 s apart, and the Job controller collects events for 1 s */
-        STARTUP_S = 10,  /* a new leader fills its caches first */
-        ELECTION_S = 18, /* of another leader, with the default timing */
+        RENEWALS = 2,   /* they are 2 s apart, and the Job controller collects events for 1 s */
+        STARTUP_S = 10, /* a new leader fills its caches first */
 };
+constexpr double ELECTION_S = 18; /* of another leader, with the default timing */
 
 /* ---- before the stop ---- */
 

@@ -23,10 +23,10 @@ enum {
         HANDOVER_US = HANDOVER_STEP_US + 500000,
         INSPECT_US = 10000000,
         RELEASE_US = 20000000,
-        STAGE_MIN_S = 10,
         AFTER_KILL_S = 4, /* until a container that hangs in the kernel is left behind */
         PAUSE_MS = 20,
 };
+constexpr int STAGE_MIN_S = 10;
 
 /* The limits count from the first stop, so a stage also gets the time that earlier ones have not used.
  * TimeoutStopSec in the unit and LOSS_DEPARTURE_MS depend on the last one. */

@@ -260,7 +260,9 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 /* ---- a kubelet of another minor version ---- */
 
 /* The lock of this step is never taken over (rule 4), and its verification begins after the wait. */
-enum { NEW_KUBELET_S = 300, OUTAGE_S = 60, SAMPLE_MS = 400 };
+constexpr double NEW_KUBELET_S = 300;
+constexpr double OUTAGE_S = 60;
+enum { SAMPLE_MS = 400 };
 
 void pod_restart_hide_all(const struct config *c) {
         const struct handover h = handover_of(c);

@@ -24,15 +24,15 @@ enum { STUCK_S = 60 };         /* a pod that the kubelet cannot set up for this 
 enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this long */
 enum {
         UNCOMPARED_S = 20
-};                    /* a container that the runtime cannot describe is judged by its probes after this */
+}; /* a container that the runtime cannot describe is judged by its probes after this */
 enum { BASE_S = 10 }; /* a pod may still exit this long after the pods that it needs are healthy */
 /* A kubelet of another minor version computes other hashes for the static pods, so it replaces them all. It
  * has begun to do so after this time. */
 enum { REPLACE_S = 8 };
 /* Shortly after a boot the API server may exit because etcd is not up yet, which says nothing about its
  * manifest. */
-#define BOOT_US    INT64_C(120000000)
-#define OVERDUE_US INT64_C(90000000)
+constexpr int64_t BOOT_US = 120000000;
+constexpr int64_t OVERDUE_US = 90000000;
 
 struct verifying {
         const struct config *config;

@@ -9,7 +9,7 @@
 #include "agent/lifecycle/maintenance/state.h"
 
 #define MARK_FILE "cordoned.json"
-#define SECOND_US INT64_C(1000000)
+constexpr int64_t SECOND_US = 1000000;
 
 enum { CALL_MS = 3000 };
 

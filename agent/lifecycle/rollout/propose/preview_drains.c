@@ -3,7 +3,7 @@
 #include "agent/lifecycle/drain/sequence.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 
-#define WAITS_LIMIT_US UINT64_C(2000000)
+constexpr uint64_t WAITS_LIMIT_US = 2000000;
 
 enum { FIRST_NODES = 3, ASKED_NODES = 12 };
 

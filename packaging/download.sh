@@ -39,3 +39,13 @@ conda_install() { # PREFIX [OPTION...] PACKAGE=VERSION...
 	patiently micromamba create --yes --quiet --override-channels --channel conda-forge --prefix "$@" ||
 		die "micromamba failed to install ${*:2}"
 }
+
+# Installs conda-forge's GCC 16 into ROOT/PREFIX, and writes the program CC, which runs it with the system's headers and libraries.
+conda_install_gcc() { # ROOT PREFIX CC [PACKAGE=VERSION...]
+	local triplet
+	triplet=$(uname -m)-conda-linux-gnu
+	rm -rf "$1$2"
+	conda_install "$1$2" ${1:+--relocate-prefix "$2"} "gcc_impl_linux-$(uname -m | sed s/x86_64/64/)=16" "${@:4}"
+	rm -f "$1$2/lib/gcc/$triplet"/*/specs # it makes each program load its libraries from PREFIX
+	printf '#!/bin/bash\nexec %q --sysroot=/ "$@"\n' "$2/bin/$triplet-gcc" | install /dev/stdin "$3"
+}

@@ -28,6 +28,7 @@ check_machine() { # TEST
 	net/*) need_namespaces && { is_debian12 || ! net_test_uses "$1" 'lab/(programs|released)|\.\./containerd|dpkg' || need_debian12; } ;;
 	lab/*) need_lab ;;
 	suites/release) need_debian12 && need_namespaces && need_checkout ;;
+	package/from_source) need_debian12 && need_checkout && need_programs micromamba ;;
 	suites/* | package/rpm | package/tarball | tools/needs | tools/mirror) need_debian12 && need_namespaces ;;
 	package/help | tools/chaos) need_namespaces ;;
 	tools/site | tools/toolchain) need_debian12 ;;
@@ -54,6 +55,7 @@ check_programs() { # TEST
 	package/ansible) need_programs ansible-lint ;;
 	package/completion) need_programs zsh fish python3 ;;
 	package/deb) need_programs lintian llvm-objdump-22 ;;
+	package/from_source) need_programs llvm-objdump-22 ;;
 	package/sign) need_programs openssl ;;
 	package/version) need_programs git dpkg rpm ;;
 	net/threads) need_programs clang-22 ip ;;

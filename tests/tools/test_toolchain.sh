@@ -17,6 +17,7 @@ ln -s /usr/bin/clang-22 later
 is "Clang 22 replaces it" "$dir/later/clang-22" "$(toolchain cc)"
 printf '#!/bin/sh\necho 16\n' | install /dev/stdin later/gcc
 is "GCC 16 is preferred, also behind an older one" "$dir/later/gcc" "$(toolchain cc)"
+holds "conda-forge's GCC needs micromamba" grep -q 'micromamba is not on PATH' <(toolchain gcc 2>&1)
 
 name=cmake-4.4.4-linux-$(uname -m) sums=site/v4.4.4/cmake-4.4.4-SHA-256.txt
 mkdir -p "$name/bin"

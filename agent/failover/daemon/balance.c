@@ -63,7 +63,8 @@ static bool is_eligible(const struct agent *a, const struct agent_transport *t,
                x->report.class == VRRP_HEALTHY && !x->report.standby;
 }
 
-static void add_targets(const struct agent_group *g, const struct vrrp_router_status *s, struct balance *b) {
+void agent_balance_targets(const struct agent_group *g, const struct vrrp_router_status *s,
+                           struct balance *b) {
         const struct agent_transport *t = g->transport;
 
         for (size_t i = 0; i < t->list.n; i++) {
@@ -94,7 +95,7 @@ static void decide(const struct agent *a, struct balance *ret) {
                         *ret = a->balance->given;
                 return;
         }
-        add_targets(g, &s, ret);
+        agent_balance_targets(g, &s, ret);
         for (size_t i = 0; i < g->vip->n_addresses && ret->n_vips < BALANCE_VIPS; i++)
                 if (g->vip->addresses[i].ip.family == ret->self.family)
                         ret->vips[ret->n_vips++] = g->vip->addresses[i].ip;

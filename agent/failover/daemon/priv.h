@@ -193,6 +193,9 @@ void agent_balance_changed(struct agent *a); /* after a change of role or of any
 /* Returns the active rules, or NULL if balancing is disabled or its state is unknown. Sets *ret_problem to
  * the reason why balancing fails, or to "". */
 const struct balance *agent_balance_now(const struct agent *a, const char **ret_problem);
+/* Adds the masters that may get new connections to *b. */
+void agent_balance_targets(const struct agent_group *g, const struct vrrp_router_status *s,
+                           struct balance *b);
 /* Tells whether connections to the VIP may have a translated destination. */
 bool agent_balance_translates(const struct agent *a);
 /* Reports that there was no such connection in a list that began at begun_us. */

@@ -18,12 +18,14 @@ int shutdown_record_load(const struct etcd_client *c, struct shutdown_record *re
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         CLEANUP(jread_decref) json_t *o = NULL;
         int r = etcd_get(c, SHUTDOWN_KEY, &v, e);
+        bool is_known;
 
         *ret = (struct shutdown_record){ .revision = v.revision };
         if (r < 0 || !v.data)
                 return r;
         o = jread_parse(v.data, v.size);
-        for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+        is_known = jread_object(o, (const struct jread_field[]){ { 0 } }, NULL) == 0; /* by its format */
+        for (size_t i = 0; is_known && i < ARRAY_SIZE(words); i++)
                 if (!strcmp(json_text(o, "state"), words[i])) {
                         ret->state = (enum shutdown_state)i;
                         return 0;

@@ -95,7 +95,7 @@ int adopt_own_certs(struct adopt *a, struct error *e);
 bool adopt_is_pod(const char *unit); /* true if `unit` is a manifest's path, not a service */
 int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e);
 int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e);
-void adopt_state_remove(const char *root);
+int adopt_state_remove(const char *root, struct error *e);
 /* Stores keepalived's passwords for the agent, if there are any (agent/state/members/passwords.h). */
 int adopt_passwords_save(struct adopt *a, struct error *e);
 int adopt_passwords_remove(struct error *e);

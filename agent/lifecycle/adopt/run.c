@@ -182,25 +182,51 @@ static void restore_addresses(const struct adopt *a) {
         }
 }
 
-/* Rolls back a failed start of the agent. keepalived has not been touched at this point. */
-static void roll_back(struct handover *h) {
+static int remove_created_config(const struct adopt_state *s, struct error *e) {
+        const int r = s->made_config ? file_remove(TRIARCH_CONFIG_FILE) : 0;
+
+        return r < 0 ? error_errno(e, r, TRIARCH_CONFIG_FILE, "failed to remove the file") : 0;
+}
+
+/* The journal goes last, because `adopt --undo` needs it to complete the work. */
+static int remove_files(const char *root, const struct adopt_state *s, struct error *e) {
+        int r;
+
+        if ((r = remove_created_config(s, e)) < 0 || (r = adopt_passwords_remove(e)) < 0)
+                return r;
+        return adopt_state_remove(root, e);
+}
+
+static bool agent_is_off(struct handover *h) {
+        char state[32];
+        bool enabled;
+
+        if (unit_state(h->bus, UNIT_AGENT, state, NULL) < 0 ||
+            unit_enabled(h->bus, UNIT_AGENT, &enabled, NULL) < 0)
+                return false;
+        return !enabled &&
+               (!strcmp(state, "inactive") || !strcmp(state, "failed") || !strcmp(state, "not-found"));
+}
+
+/* Rolls back a failed start of the agent. keepalived has not been touched at this point. A step may fail
+ * because the start has not come that far, so only the result counts. Returns false if work remains. */
+static bool roll_back(struct handover *h) {
         struct adopt *a = h->a;
         bool changed, active;
         char state[32] = "";
 
-        unit_stop(h->bus, UNIT_AGENT, UNIT_S, NULL);
+        (void)unit_stop(h->bus, UNIT_AGENT, UNIT_S, NULL);
         active = adopt_supervisor_state(h->bus, a->state.unit, state, NULL) == 0 && !strcmp(state, "active");
         if (active)
                 restore_addresses(a);
-        unit_disable(h->bus, UNIT_AGENT, &changed, NULL);
-        unit_stop(h->bus, UNIT_LOGS_SOCKET, UNIT_S, NULL);
-        unit_stop(h->bus, UNIT_ENROLL_SOCKET, UNIT_S, NULL);
-        unit_disable(h->bus, UNIT_ENROLL_SOCKET, &changed, NULL);
-        remove_dropin(h, NULL);
-        if (a->state.made_config)
-                file_remove(TRIARCH_CONFIG_FILE);
-        adopt_passwords_remove(NULL);
-        adopt_state_remove(a->root);
+        (void)unit_disable(h->bus, UNIT_AGENT, &changed, NULL);
+        (void)unit_stop(h->bus, UNIT_LOGS_SOCKET, UNIT_S, NULL);
+        (void)unit_stop(h->bus, UNIT_ENROLL_SOCKET, UNIT_S, NULL);
+        (void)unit_disable(h->bus, UNIT_ENROLL_SOCKET, &changed, NULL);
+        if (!agent_is_off(h))
+                return false;
+        (void)remove_dropin(h, NULL);
+        return remove_files(a->root, &a->state, NULL) == 0;
 }
 
 static int stop_keepalived(struct handover *h, struct error *e) {
@@ -279,10 +305,13 @@ static int hand_over(struct handover *h, struct error *e) {
         if ((r = measure_begin(h, a->config, e)) < 0)
                 return r;
         if ((r = start_agent(h, e)) < 0) {
-                if (s->step == ADOPT_BEGUN) {
-                        roll_back(h);
-                        text_append(e->message, sizeof e->message, "; keepalived is unchanged");
-                }
+                if (s->step != ADOPT_BEGUN)
+                        return r;
+                text_append(e->message, sizeof e->message, "; keepalived is unchanged");
+                if (!roll_back(h))
+                        text_append(e->message, sizeof e->message,
+                                    ", but the rollback has failed, and the agent may still run. Run "
+                                    "`triarch adopt --undo`");
                 return r;
         }
         printf("[adopt] the agent is %s, alongside %s\n", h->active ? "active" : "a backup", s->unit);
@@ -344,18 +373,6 @@ static int stop_agent(struct handover *h, struct error *e) {
         return unit_disable(h->bus, UNIT_ENROLL_SOCKET, &changed, e);
 }
 
-static int remove_created_config(const struct adopt_state *s, struct error *e) {
-        int r;
-
-        if (!s->made_config)
-                return 0;
-        r = file_remove(TRIARCH_CONFIG_FILE);
-        if (r >= 0 || r == -ENOENT)
-                return 0;
-        error_set(e, EXIT_FAILED, "%s: %s", TRIARCH_CONFIG_FILE, strerror(-r));
-        return r;
-}
-
 /* Unmasks keepalived before disabling the agent, so that a power failure in between leaves both able to
  * start, rather than neither. */
 static int restore_keepalived(struct handover *h, const struct adopt_state *s, struct error *e) {
@@ -370,10 +387,7 @@ static int restore_keepalived(struct handover *h, const struct adopt_state *s, s
         printf("[adopt] the agent is stopped and disabled; %s is %s\n", s->unit,
                s->was_active ? "started" : "restored to its previous state");
         measure_end(h);
-        if ((r = remove_created_config(s, e)) < 0 || (r = adopt_passwords_remove(e)) < 0)
-                return r;
-        adopt_state_remove("");
-        return 0;
+        return remove_files("", s, e);
 }
 
 /* Tells whether the command line alone ignores a check. */

@@ -63,11 +63,13 @@ int adopt_state_save(const char *root, const struct adopt_state *s, struct error
         return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to write the adoption journal") : 0;
 }
 
-void adopt_state_remove(const char *root) {
+int adopt_state_remove(const char *root, struct error *e) {
         char path[PATH_MAX];
+        int r = root_path(path, root, ADOPT_FILE);
 
-        if (root_path(path, root, ADOPT_FILE) == 0)
-                file_remove(path);
+        if (r == 0)
+                r = file_remove(path);
+        return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to remove the adoption journal") : 0;
 }
 
 static int write_passwords(struct adopt *a, const char *text, size_t size, struct error *e) {

@@ -187,7 +187,7 @@ static void strict_mode_does_not_close_the_endpoint(void **state) {
 static void expect_differences(const char *runs, const char *wanted, const char *lines) {
         char out[1024];
 
-        file_differences(runs, strlen(runs), wanted, strlen(wanted), out, sizeof out);
+        (void)file_differences(runs, strlen(runs), wanted, strlen(wanted), out, sizeof out);
         assert_string_equal(out, lines);
 }
 
@@ -291,7 +291,7 @@ static void what_is_not_taken_over_is_told_without_its_controls(void **state) {
         f = fopen(tmp_path(*state, "out", path), "w+e");
         assert_non_null(f);
         dup2(fileno(f), 1);
-        adopt_check(a, &e);
+        (void)adopt_check(a, &e);
         fflush(stdout);
         dup2(out, 1);
         close(out);
@@ -322,8 +322,10 @@ static void the_journal_comes_back(void **state) {
         fclose(f);
         assert_int_equal(adopt_state_load(*state, &back, &e), -EBADMSG);
         assert_string_equal(e.file, ADOPT_FILE);
-        adopt_state_remove(*state);
+        assert_int_equal(adopt_state_remove(*state, &e), 0);
         assert_int_equal(adopt_state_load(*state, &back, &e), -ENOENT);
+        assert_int_equal(mkdir(path, 0700), 0); /* which unlink() refuses */
+        assert_true(adopt_state_remove(*state, &e) < 0);
 }
 
 /* Flow style is no concern of who wrote a file by hand. */

@@ -41,6 +41,7 @@ struct machine {
         unsigned done;        /* lines of the story */
         unsigned kill_before; /* the program dies when it comes to this line, counted from 0 */
         const char *refused;  /* a unit that cannot be started */
+        const char *stuck;    /* one that cannot be stopped */
 };
 static struct machine *machine;
 
@@ -138,7 +139,8 @@ int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct e
 
         (void)b;
         (void)timeout_s;
-        (void)e;
+        if (machine->stuck && !strcmp(unit, machine->stuck))
+                return error_set(e, EXIT_FAILED, "%s cannot be stopped", unit);
         u->active = u->frozen = false;
         return 0;
 }
@@ -447,6 +449,17 @@ static void a_failed_agent_is_taken_back_before_keepalived_is_touched(void **sta
         expect_adopted(*state);
 }
 
+static void a_rollback_that_leaves_the_agent_running_keeps_the_journal(void **state) {
+        machine->refused = ENROLL;
+        machine->stuck = AGENT;
+        assert_int_equal(run(*state, adopt), EXIT_FAILED);
+        assert_true(find(AGENT)->active);
+        assert_int_equal(journal(*state), '0' + ADOPT_BEGUN);
+        machine->stuck = NULL;
+        assert_int_equal(run(*state, undo), 0);
+        expect_as_before(*state);
+}
+
 static void a_resumed_run_reads_keepalived_s_state_again(void **state) {
         find(KEEPALIVED)->active = find(KEEPALIVED)->enabled = false;
         assert_int_equal(run_until(*state, adopt, 0), KILLED);
@@ -566,6 +579,7 @@ int main(void) {
                 machine_test(a_killed_hand_over_is_completed_or_undone),
                 machine_test(a_killed_undo_is_completed),
                 machine_test(a_failed_agent_is_taken_back_before_keepalived_is_touched),
+                machine_test(a_rollback_that_leaves_the_agent_running_keeps_the_journal),
                 machine_test(a_resumed_run_reads_keepalived_s_state_again),
                 machine_test(a_resumed_run_does_not_ignore_another_unit),
                 machine_test(an_invalid_configuration_blocks_the_undo_only_after_the_switch),

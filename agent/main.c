@@ -36,7 +36,7 @@ static int run(int argc, char **argv) {
                 return cmd_complete(argc - 1, argv + 1);
         if ((command = tree_child(&tree_root, name)))
                 return command->run(argc - 1, argv + 1);
-        tree_unknown(&tree_root, name, &e);
+        (void)tree_unknown(&tree_root, name, &e);
         return error_print(&e);
 }
 

@@ -206,7 +206,7 @@ int cmd_help(int argc, char **argv) {
         print_help(stdout, at.command, wants_all(argc, argv));
         if (!at.command->usage && at.first_arg) {
                 fflush(stdout);
-                tree_unknown(at.command, at.first_arg, &e);
+                (void)tree_unknown(at.command, at.first_arg, &e);
                 error_print(&e);
         }
         return EXIT_DONE;

@@ -47,6 +47,6 @@ int verbs_dispatch(const char *path, const struct verb *verbs, int argc, char **
                 help_print(stdout, command);
                 return EXIT_DONE;
         }
-        tree_unknown(command, tree_walk(command, argv + 1, argc - 1).first_arg, &e);
+        (void)tree_unknown(command, tree_walk(command, argv + 1, argc - 1).first_arg, &e);
         return error_print(&e);
 }

@@ -173,7 +173,7 @@ int kube_apply(struct kube *k, const struct kube_text *t, kube_report_fn report,
 
                 if ((r = kube_put(k, object, t->mode, &outcome, e)) < 0)
                         return r;
-                kube_ref_of(object, &ref, NULL);
+                (void)kube_ref_of(object, &ref, NULL); /* kube_put() has checked it */
                 kube_subject(&ref, subject);
                 if (report)
                         report(userdata, outcome, subject);

@@ -198,7 +198,7 @@ static int job_failed(struct unit_bus *b, const char *verb, const char *unit, co
                       struct error *e) {
         char state[32] = "unknown";
 
-        unit_state(b, unit, state, NULL);
+        (void)unit_state(b, unit, state, NULL);
         error_set(e, EXIT_FAILED,
                   "systemd: failed to %s %s: the job result is \"%s\" and the unit state is %s. See "
                   "`journalctl -u %s`",

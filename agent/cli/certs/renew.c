@@ -99,8 +99,9 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
         }
         if (r < 0)
                 return r;
+        /* If the network is not up yet, the existing SANs suffice. */
         if (!is_offline_root(order->root))
-                config_resolve(c, &unused); /* if the network is not up yet, the existing SANs suffice */
+                (void)config_resolve(c, &unused);
         order->config = c;
         if (order->due && !is_offline_root(order->root) && !renewal_kubelet_is_active() &&
             rotation_match_manifests(e) < 0)

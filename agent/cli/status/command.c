@@ -104,7 +104,7 @@ static int show_without_agent(bool json, bool address_changed, enum status_check
         struct error e;
 
         if (needs_machine_role() == MACHINE_NO_CLUSTER) {
-                needs_cluster("status", "master", &e);
+                (void)needs_cluster("status", "master", &e);
                 return error_print(&e);
         }
         return status_worker_show(json, address_changed, ret_state, &e) < 0 ? error_print(&e) : EXIT_DONE;

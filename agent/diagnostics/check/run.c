@@ -93,7 +93,7 @@ static bool find_unready_addon(const struct run *run, struct addon_health *ret) 
                                        .now = time(NULL) };
         struct addon_healths all;
 
-        addon_health_read(&q, &all, &(struct error){ 0 });
+        (void)addon_health_read(&q, &all, &(struct error){ 0 }); /* a partial list will do */
         for (size_t i = 0; i < all.n; i++)
                 if (all.v[i].state >= ADDON_STARTING) {
                         *ret = all.v[i];

@@ -44,7 +44,7 @@ static int spawn(struct command *c) {
 }
 
 static enum lock_result give_up(void) {
-        state_note_store(&(struct state_note){ 0 }, NULL);
+        (void)state_note_store(&(struct state_note){ 0 }, NULL);
         return LOCK_ERROR;
 }
 
@@ -73,8 +73,9 @@ enum lock_result command_begin(void *userdata, const struct lock_journal *j, uin
         }
         c->begun = true;
         c->id = j->id;
+        /* If this fails, only this process waits for the command. */
         if (c->pid > 0 && state_note_process(&note, c->pid) == 0)
-                state_note_store(&note, NULL); /* if this fails, only this process waits for the command */
+                (void)state_note_store(&note, NULL);
         return LOCK_OK;
 }
 
@@ -89,7 +90,7 @@ static void record(const struct command *c, struct command_result result) {
         if (state_note_load(&note, &unused) < 0 || note.id != c->id)
                 return;
         note.command = result;
-        state_note_store(&note, NULL);
+        (void)state_note_store(&note, NULL);
 }
 
 int command_wait(const struct command *c) {

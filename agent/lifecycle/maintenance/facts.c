@@ -138,11 +138,11 @@ static void probe_for(const struct config *c, const struct lock_journal *j, stru
         struct error unused;
 
         kept->skip_space = j->due.step == LOCK_STEP_ROLLOUT && j->phase == LOCK_VERIFYING && !j->rescue;
-        probe_masters(c, kept, ret, &unused);
+        (void)probe_masters(c, kept, ret, &unused); /* *ret shows a failure */
         if (!kept->skip_space || !ret->full)
                 return;
         kept->skip_space = false;
-        probe_masters(c, kept, ret, &unused);
+        (void)probe_masters(c, kept, ret, &unused);
 }
 
 void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_connections *kept,

@@ -153,7 +153,7 @@ static void cancel_request(struct runner *r) {
                 publish_end(r);
         runner_unlock(r);
         if (r->lock_state.journal.phase != LOCK_IDLE || r->lock_state.journal.rescue)
-                maintenance_start_service(&e);
+                (void)maintenance_start_service(&e); /* or its timer does */
 }
 
 /* Returns whether this command holds the maintenance lock or is about to acquire it. */
@@ -240,7 +240,7 @@ static void after_action(struct loop *l, const struct lock_action *a) {
                 runner_publish_state(l->runner, "");
                 /* The service cleans up if this process is killed. */
                 if (l->over && (a->journal.phase == LOCK_ASKING || a->journal.rescue))
-                        maintenance_start_service(&unused);
+                        (void)maintenance_start_service(&unused);
         } else if (!l->over && runner_text_action(l->runner, a, text, sizeof text)) {
                 report(l, text);
                 l->reported = *a;

@@ -81,8 +81,9 @@ void standby_set_busy(const struct config *c, const struct standby_state *now, b
         const json_t *self = standby_member(now, NULL);
         const char *on = stops_machine && c->pool.n ? "{\"on\": true, \"services\": true}" : "{\"on\": true}";
 
+        /* After a failure, the next call still sees the difference. */
         if (self && json_flag(self, "upkeep") != busy)
-                agent_post(c->socket_path, "/v1/upkeep", busy ? on : "{\"on\": false}", NULL, NULL);
+                (void)agent_post(c->socket_path, "/v1/upkeep", busy ? on : "{\"on\": false}", NULL, NULL);
 }
 
 static bool accepts_degraded(const struct standby_state *a, bool shared) {
@@ -146,6 +147,6 @@ void standby_move_vips_from(const struct config *c, const char *name) {
         json_array_foreach(json_object_get(now.report, "vips"), i, vip) {
                 snprintf(body, sizeof body, "{\"group\": %d}", (int)json_int(vip, "virtualRouterID"));
                 if (!strncmp(json_text(vip, "ownerName"), name, VRRP_LIST_NAME - 1))
-                        agent_post(c->socket_path, "/v1/vip/move", body, NULL, NULL);
+                        (void)agent_post(c->socket_path, "/v1/vip/move", body, NULL, NULL);
         }
 }

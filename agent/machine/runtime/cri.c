@@ -368,7 +368,7 @@ int cri_pull(struct cri *c, const char *image, const struct registry_auth *auth,
         if (r == -EREMOTEIO)
                 error_set(e, EXIT_FAILED, "%.900s", s.message);
         else if (r < 0)
-                cri_failed(c, r, &s, e);
+                (void)cri_failed(c, r, &s, e);
         return pull_errno(r, &s);
 }
 

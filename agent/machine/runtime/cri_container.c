@@ -206,6 +206,6 @@ int cri_container_exec(struct cri *c, const char *id, const char *const *argv, u
         r = cri_call(c, "/runtime.v1.RuntimeService/ExecSync", &q,
                      &(struct cri_answer){ read_exit_code, ret_status }, timeout_s + 1, &s);
         if (r < 0)
-                cri_failed(c, r, &s, e);
+                (void)cri_failed(c, r, &s, e);
         return r == -EREMOTEIO && s.code == GRPC_UNKNOWN ? -ENOEXEC : r < 0 ? r : 0;
 }

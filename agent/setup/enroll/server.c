@@ -47,8 +47,8 @@ static void audit_refusal(const struct enroll_server *s, const char *peer, const
 static void answer_refusal(struct tls_conn *c, const struct enroll_refusal *f) {
         struct enroll_message m = { .type = ENROLL_REFUSAL, .refusal = *f };
 
-        clean_blank(m.refusal.message); /* it will be printed on a terminal */
-        enroll_conn_send(c, &m, NULL);
+        clean_blank(m.refusal.message);      /* it will be printed on a terminal */
+        (void)enroll_conn_send(c, &m, NULL); /* the peer may be gone */
         tls_conn_close(c);
 }
 

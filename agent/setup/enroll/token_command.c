@@ -71,6 +71,6 @@ int token_print_new(const char *root, const struct config *c, const struct token
         OPENSSL_cleanse(token + PKI_TOKEN_ID, sizeof token - PKI_TOKEN_ID); /* keeps the ID */
         if (fflush(stdout) == 0 && !ferror(stdout))
                 return 0;
-        token_delete(&a.store, token, e);
+        (void)token_delete(&a.store, token, e); /* otherwise it expires unused */
         return error_set(e, EXIT_FAILED, "failed to write the token to standard output");
 }

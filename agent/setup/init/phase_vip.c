@@ -74,7 +74,7 @@ static void remove_old_lists(const struct phase_ctx *ctx) {
         char path[PATH_MAX];
 
         if (root_path_below(path, ctx->root, ctx->config->state_dir, "members.json") == 0)
-                file_remove(path);
+                (void)file_remove(path);
 }
 
 static int members_file(struct phase_ctx *ctx, struct error *e) {

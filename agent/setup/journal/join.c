@@ -87,7 +87,7 @@ void join_journal_remove(const char *root, bool base_too) {
         char path[PATH_MAX];
         DIR *d;
 
-        join_file_remove(root, STATE, NULL);
+        (void)join_file_remove(root, STATE, NULL);
         if (root_path(path, root, JOIN_DIR) == 0 && (d = opendir(path))) {
                 while ((entry = readdir(d)))
                         unlinkat(dirfd(d), entry->d_name, 0);

@@ -23,7 +23,7 @@ static bool request(struct kube *k, size_t index, void *userdata) {
         if (++h->waiting > h->peak)
                 h->peak = h->waiting;
         do
-                kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, "a" }, NULL, &e);
+                (void)kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, "a" }, NULL, &e);
         while (index >= KUBE_PARALLEL_MAX && h->peak < KUBE_PARALLEL_MAX && !wait_is_over(&h->limit));
         h->waiting--;
         return true;

@@ -55,7 +55,7 @@ static void *impostor_thread(void *userdata) {
         memcpy(t.joiner_pub, q.joiner_pub, sizeof t.joiner_pub);
         m = (struct enroll_message){ .type = ENROLL_GRANT };
         impostor_seal(im, &t, &m.grant);
-        enroll_conn_send(&c, &m, NULL);
+        (void)enroll_conn_send(&c, &m, NULL);
         enroll_message_done(&m);
         tls_conn_close(&c);
         close(im->fd);

@@ -339,9 +339,9 @@ static void change_and_undo(const char *root) {
         for (unsigned i = 0; i < 1000; i++) {
                 put_str(&c, OLD, 0644, i % 2 ? "one\n" : "two\n", NULL);
                 own_str(&c, NEW, "x\n", NULL);
-                managed_link(&c, "host", "/etc/y.d/x", "/dev/null", NULL);
+                (void)managed_link(&c, "host", "/etc/y.d/x", "/dev/null", NULL);
                 if (i % 3 == 0)
-                        managed_undo(root, NULL, NULL, warn, &n, NULL);
+                        (void)managed_undo(root, NULL, NULL, warn, &n, NULL);
         }
         _exit(0);
 }

@@ -105,7 +105,7 @@ static void put_kubelet_conf(void *state, const char *url) {
         char *whole = malloc(size + sizeof command);
         int n = snprintf(whole, size + sizeof command, "%.*s%s%s", (int)(at - text), text, command,
                          at + strcspn(at, "\n"));
-        file_remove(kubelet);
+        assert_int_equal(file_remove(kubelet), 0);
         assert_int_equal(file_write(kubelet, 0600, (gid_t)-1, whole, (size_t)n, 0), 0);
         free(whole);
         free(text);

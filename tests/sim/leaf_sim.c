@@ -10,7 +10,9 @@ enum { MOST = 100000 }; /* histories without a rule */
 enum { ENOUGH = 3 };    /* violating histories, after which no more are needed */
 
 #define X(name, text) { #name, text },
-static const struct { const char *name, *text; } claims[] = { LS_CLAIMS(X) }, counters[] = { LS_COUNTERS(X) };
+static const struct {
+        const char *name, *text;
+} claims[] = { LS_CLAIMS(X) }, counters[] = { LS_COUNTERS(X) };
 #undef X
 #define X(name, number, without) { #name, without, number },
 static const struct {

@@ -5,7 +5,7 @@
 #include "agent/base/util/macros.h"
 #include "tests/sim/usability_world.h"
 
-#define MS(n)            ((uint64_t)(n)*1000)
+#define MS(n)            ((uint64_t)(n) * 1000)
 #define CLAIM(condition) claim(s, (condition), #condition)
 
 struct scene {
@@ -21,8 +21,7 @@ struct story {
         void (*run)(struct scene *s, unsigned argument);
         unsigned argument;
 };
-#define STORY(run, argument)                                                                                 \
-        { #run "/" #argument, run, argument }
+#define STORY(run, argument) { #run "/" #argument, run, argument }
 extern const struct story single_stories[], repeated_stories[];
 extern const size_t n_single_stories, n_repeated_stories;
 

@@ -129,9 +129,9 @@ static void holder_diverts(struct scene *s, unsigned fault) {
 /* ---- no harm ---- */
 
 static void disturb(struct scene *s, enum disturbance what) {
-        static const enum us_fault loads[] = {
-                [SLOW_SERVER] = US_SLOW, [STALLING_SERVER] = US_STALLS, [LOAD_ON_VIP] = US_LOAD_STALLS
-        };
+        static const enum us_fault loads[] = { [SLOW_SERVER] = US_SLOW,
+                                               [STALLING_SERVER] = US_STALLS,
+                                               [LOAD_ON_VIP] = US_LOAD_STALLS };
 
         if (what == ELECTION)
                 s->w.etcd_elects_until_us = s->w.now_us + US_SEC(4);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SIM_MS(n) ((uint64_t)(n)*1000)
+#define SIM_MS(n) ((uint64_t)(n) * 1000)
 
 enum {
         SIM_NODES = 12,                 /* machines that ever exist in one schedule */

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 enum { TS_NODES = 6, TS_CHANGES = 6, TS_PAST = 8 };
-#define TS_S(s)  ((s)*UINT64_C(1000000))
+#define TS_S(s)  ((s) * UINT64_C(1000000))
 #define TS_NEVER UINT64_MAX
 
 #define TS_CLAIMS(X)                                                                                         \

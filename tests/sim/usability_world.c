@@ -128,9 +128,9 @@ static int on_give_up(void *userdata, uint32_t group, uint64_t succ, const char 
 /* ---- the local checks ---- */
 
 static void start_checks(struct us_member *m) {
-        static const uint64_t interval_us[HEALTH_CHECKS] = {
-                [HEALTH_API_SERVER] = 250000, [HEALTH_ETCD] = US_SEC(1), [HEALTH_KUBELET] = US_SEC(5)
-        };
+        static const uint64_t interval_us[HEALTH_CHECKS] = { [HEALTH_API_SERVER] = 250000,
+                                                             [HEALTH_ETCD] = US_SEC(1),
+                                                             [HEALTH_KUBELET] = US_SEC(5) };
         const uint64_t now_us = m->world->now_us;
 
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++) {

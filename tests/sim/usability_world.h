@@ -11,7 +11,7 @@
 #include "vrrp/protocol/lease.h"
 #include <stdio.h>
 
-#define US_SEC(n) ((uint64_t)(n)*1000000)
+#define US_SEC(n) ((uint64_t)(n) * 1000000)
 enum { US_MEMBERS = 5, US_NONE = US_MEMBERS, US_MESSAGES = 512, US_FLIGHTS = 8 };
 
 struct us_member {

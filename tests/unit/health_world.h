@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#define MS(n)  ((uint64_t)(n)*1000)
-#define SEC(n) MS((uint64_t)(n)*1000)
+#define MS(n)  ((uint64_t)(n) * 1000)
+#define SEC(n) MS((uint64_t)(n) * 1000)
 #define NEVER  UINT64_MAX
 #define EPOCH  1795408722000000000
 

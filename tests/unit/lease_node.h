@@ -178,8 +178,7 @@ static inline struct text step(struct vrrp_lease *l, const struct vrrp_lease_eve
                 .type = VRRP_LEASE_EV_MESSAGE,                                                               \
                 .now_us = (now),                                                                             \
                 .msg = &(struct vrrp_lease_msg){ .type = VRRP_LEASE_##kind, .src = (from), __VA_ARGS__ } })
-#define BALLOT(n, from)                                                                                      \
-        { .num = (n), .src = (from), .boot = BOOT, .count = 1 }
+#define BALLOT(n, from) { .num = (n), .src = (from), .boot = BOOT, .count = 1 }
 
 /* Started at T0; nothing heard. */
 static inline struct vrrp_lease started(const struct vrrp_lease_params *p) {

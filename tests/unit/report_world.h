@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #define BOTH_TIMES "system clock 2026-11-23T04:38:50.000Z, time source says 2026-11-23T04:38:50.251Z"
-#define SEC(n)     ((uint64_t)(n)*1000000)
+#define SEC(n)     ((uint64_t)(n) * 1000000)
 
 struct world {
         struct vip_address address;

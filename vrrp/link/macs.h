@@ -9,7 +9,7 @@ struct vrrp_macs { /* starts zeroed */
         struct vrrp_mac_entry {
                 unsigned ifindex;
                 uint8_t mac[6];
-        } * v;
+        } *v;
         size_t n, size;
 };
 void vrrp_macs_done(struct vrrp_macs *all);

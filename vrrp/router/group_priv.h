@@ -48,10 +48,23 @@ struct vrrp_election_ops {
  * library's link(). */
 #define VRRP_ELECTION_OPS                                                                                    \
         {                                                                                                    \
-                .init = init, .start = start, .stop = stop, .link = link_changed, .timer = timer,            \
-                .check = check, .gap = gap, .restart = restart, .rank = rank, .give_up = give_up,            \
-                .standby = standby, .added = added, .removed = removed, .refused = refused, .again = again,  \
-                .status = status, .deadline = deadline,                                                      \
+                .init = init,                                                                                \
+                .start = start,                                                                              \
+                .stop = stop,                                                                                \
+                .link = link_changed,                                                                        \
+                .timer = timer,                                                                              \
+                .check = check,                                                                              \
+                .gap = gap,                                                                                  \
+                .restart = restart,                                                                          \
+                .rank = rank,                                                                                \
+                .give_up = give_up,                                                                          \
+                .standby = standby,                                                                          \
+                .added = added,                                                                              \
+                .removed = removed,                                                                          \
+                .refused = refused,                                                                          \
+                .again = again,                                                                              \
+                .status = status,                                                                            \
+                .deadline = deadline,                                                                        \
         }
 extern const struct vrrp_election_ops vrrp_election_by_priority, vrrp_election_by_majority;
 

@@ -32,8 +32,7 @@ struct file_part { /* initialize with FILE_PART */
         char temp[256];
         unsigned flags;
 };
-#define FILE_PART                                                                                            \
-        { .fd = -1, .dir = -1 }
+#define FILE_PART { .fd = -1, .dir = -1 }
 int file_begin(struct file_part *p, const char *path, mode_t mode, unsigned flags);
 int file_end(struct file_part *p);
 void file_part_done(struct file_part *p);

@@ -152,9 +152,9 @@ static json_t *date_json(time_t t) {
 }
 
 static json_t *served_json(const struct expiration *x) {
-        static const char *const states[] = {
-                [SERVED_CLOSED] = "closed", [SERVED_SILENT] = "silent", [SERVED_CERT] = "another"
-        };
+        static const char *const states[] = { [SERVED_CLOSED] = "closed",
+                                              [SERVED_SILENT] = "silent",
+                                              [SERVED_CERT] = "another" };
         char hash[2 * sizeof x->served.hash + 1];
         json_t *o = json_pack("{s:i, s:s}", "port", (int)x->port, "certificate",
                               is_served(x) ? "same" : states[x->served.state]);

@@ -186,9 +186,9 @@ struct input {
         bool hold; /* unlike flags.hold, it only shortens the route */
 };
 
-static const char *const verbs[] = {
-        [KEY_ENABLE] = "enable", [KEY_ROTATE] = "rotate", [KEY_DISABLE] = "disable"
-};
+static const char *const verbs[] = { [KEY_ENABLE] = "enable",
+                                     [KEY_ROTATE] = "rotate",
+                                     [KEY_DISABLE] = "disable" };
 
 static int check_request(const struct session *s, enum key_request request, struct error *e) {
         struct key_state keys;

@@ -11,7 +11,7 @@
 #define NEW_BUNDLE                                                                                           \
         VALUE("bundle", "FILE", "take the images, manifests and container runtime from this bundle"),        \
                 OLDER_RUNTIME
-#define RESERVE           FLAG("reserve-memory", "add the default memory reserve, unless the kubelets have one")
+#define RESERVE FLAG("reserve-memory", "add the default memory reserve, unless the kubelets have one")
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \

@@ -20,24 +20,23 @@
         FLAG("verbose", "same as -v")
 // clang-format on
 
-#define ROOT               VALUE("root", "DIR", "operate on the directory tree under DIR and do not start services")
-#define CONFIG             VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE)
-#define SOCKET             VALUE("socket", "PATH", "the agent's control socket; default: " TRIARCH_SOCKET)
-#define CERT_DIR           VALUE("cert-dir", "DIR", "certificate directory; default: /etc/kubernetes/pki")
-#define CRI_SOCKET         VALUE("cri-socket", "URI", "the container runtime's socket")
-#define NODE_NAME          VALUE("node-name", "NAME", "node name; default: the host name")
+#define ROOT       VALUE("root", "DIR", "operate on the directory tree under DIR and do not start services")
+#define CONFIG     VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE)
+#define SOCKET     VALUE("socket", "PATH", "the agent's control socket; default: " TRIARCH_SOCKET)
+#define CERT_DIR   VALUE("cert-dir", "DIR", "certificate directory; default: /etc/kubernetes/pki")
+#define CRI_SOCKET VALUE("cri-socket", "URI", "the container runtime's socket")
+#define NODE_NAME  VALUE("node-name", "NAME", "node name; default: the host name")
 #define KUBERNETES_VERSION VALUE("kubernetes-version", "VERSION", "Kubernetes version of the control plane")
 #define IMAGE_REPOSITORY   VALUE("image-repository", "NAME", "registry to pull the images from")
 #define IGNORE_CLOCK       FLAG("ignore-clock", "override the clock check")
-#define DISABLE_EVICTION   FLAG("disable-eviction", "drain by deleting pods, ignoring all PodDisruptionBudgets")
+#define DISABLE_EVICTION FLAG("disable-eviction", "drain by deleting pods, ignoring all PodDisruptionBudgets")
 #define MAX_UNAVAILABLE                                                                                      \
         VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")
 #define APPLICATION_TIMEOUT                                                                                  \
         VALUE("application-timeout", "DURATION",                                                             \
               "time that a missing replica gets to return before a node of its application stops; "          \
               "also raises the limit of a rollout's drain; default: 15m")
-#define YES                                                                                                  \
-        { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
+#define YES { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
 #define CONTROL_OPTIONS                                                                                      \
         YES,                                                                                                 \
                 VALUE("settle", "DURATION",                                                                  \

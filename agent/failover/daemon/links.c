@@ -13,7 +13,7 @@ struct search {
                 struct agent_group *group; /* not for the thread */
                 struct vrrp_attachment at;
                 char current[IF_NAMESIZE], found[IF_NAMESIZE]; /* "": none */
-        } * v;
+        } *v;
         size_t n;
 };
 

@@ -1,7 +1,7 @@
 #include "agent/failover/decision/reset_pause.h"
 #include <sys/param.h>
 
-#define SEC(n) ((uint64_t)(n)*1000000)
+#define SEC(n) ((uint64_t)(n) * 1000000)
 
 struct others { /* what they report */
         unsigned faulty, relieved;

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#define MS(n) ((uint64_t)(n)*1000)
+#define MS(n) ((uint64_t)(n) * 1000)
 
 enum { TIE_US = 100000 }; /* the spread of the answers to one round of requests */
 

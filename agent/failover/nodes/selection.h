@@ -19,7 +19,7 @@ struct selection {
                 const struct cached_slice *slice;
                 const struct cached_endpoint *endpoint;
                 bool kept;
-        } * v;
+        } *v;
         struct selected **by_pod; /* the same endpoints, grouped by pod */
         size_t n;
 };
@@ -39,7 +39,7 @@ struct slice_queue {
         struct queued_slice {
                 const struct cached_slice *slice;
                 size_t turn, place; /* the sort key */
-        } * v;
+        } *v;
         size_t n;
 };
 void slice_queue_done(struct slice_queue *q);

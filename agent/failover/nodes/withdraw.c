@@ -176,7 +176,7 @@ struct marking {
 
         struct ready_pod {
                 char namespace[NAMESPACE_SIZE], name[NODE_NAME_SIZE], version[KUBE_VERSION_SIZE];
-        } * v;
+        } *v;
         size_t n, room;
 };
 

@@ -143,9 +143,8 @@ static void check(FILE *f, const struct html_view *v, const struct report_member
 }
 
 static void components(FILE *f, const struct status_master *m) {
-        static const char *const labels[COMPONENTS] = {
-                [COMPONENT_CONTROLLER_MANAGER] = "Controllers", [COMPONENT_SCHEDULER] = "Scheduler"
-        };
+        static const char *const labels[COMPONENTS] = { [COMPONENT_CONTROLLER_MANAGER] = "Controllers",
+                                                        [COMPONENT_SCHEDULER] = "Scheduler" };
 
         for (unsigned i = 0; i < COMPONENTS; i++) {
                 const enum component_state state = m->components.v[i].state;

@@ -213,7 +213,7 @@ static void events(FILE *f, const struct html_view *v) {
 }
 
 static void write_page(FILE *f, const struct html_view *v) {
-        static void (*const sections[])(FILE * f, const struct html_view *v) = {
+        static void (*const sections[])(FILE *f, const struct html_view *v) = {
                 html_vips, html_masters, html_nodes, html_services, html_rollout, html_timeline, events,
         };
         struct status_verdict verdict;

@@ -44,9 +44,9 @@ static const struct status_master *find_master(const struct status_cluster *c, c
 }
 
 static void describe_paths(unsigned kinds, struct takeover_finding *f) {
-        static const char *const services[] = {
-                [TAKEOVER_ETCD] = "etcd", [TAKEOVER_API] = "API server", [TAKEOVER_ELECTION] = "VIP election"
-        };
+        static const char *const services[] = { [TAKEOVER_ETCD] = "etcd",
+                                                [TAKEOVER_API] = "API server",
+                                                [TAKEOVER_ELECTION] = "VIP election" };
         char list[64] = "";
         size_t used = 0;
 

@@ -106,7 +106,7 @@ static int substitute(struct expansion *x, const char *line, char **ret) {
 /* Returns the text after "@ID" if the condition is true, or else NULL. */
 static const char *condition(struct expansion *x, const char *s) {
         bool not = s[1] == '^';
-        const char *id = s + 1 + not ;
+        const char *id = s + 1 + not;
         size_t n = strcspn(id, " \t\r\v");
         bool same = strlen(x->k->id) == n && !strncmp(x->k->id, id, n);
 

@@ -209,9 +209,9 @@ static void report_rejected(struct run *r, const struct serving_cert *cert) {
 /* ---- renewing each certificate ---- */
 
 static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
-        static const char *const results[] = {
-                [PKI_RENEW_KEPT] = "kept", [PKI_RENEW_DONE] = "renewed", [PKI_RENEW_REQUESTED] = "requested"
-        };
+        static const char *const results[] = { [PKI_RENEW_KEPT] = "kept",
+                                               [PKI_RENEW_DONE] = "renewed",
+                                               [PKI_RENEW_REQUESTED] = "requested" };
         struct pki_error pe = { 0 };
         int k;
 

@@ -65,7 +65,7 @@ static int put_host(const struct sync *s, bool back, struct error *e) {
                 .parts = { [HOST_NAMES] = names && u->changes & NODE_CHANGE_VIP,
                            [HOST_TIME] = u->changes & NODE_CHANGE_TIME,
                            [HOST_RUNTIME] = u->changes & (NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX) },
-                .programs = u->changes &NODE_CHANGE_RUNTIME,
+                .programs = u->changes & NODE_CHANGE_RUNTIME,
         };
 
         sync_config_make(s, &s->journal.applied, &old);

@@ -62,7 +62,7 @@ static int merge_map(struct kubelet_merge *m, const struct ynode *old, const str
                      struct ynode *live) {
         int changes = 0, r = 0;
 
-        for (size_t i = 0; new &&i < new->n &&r >= 0; i++) {
+        for (size_t i = 0; new && i < new->n && r >= 0; i++) {
                 const char *key = new->keys[i]->value;
 
                 changes += r = merge_key(m, key, ynode_get(old, key), new->items[i], live);

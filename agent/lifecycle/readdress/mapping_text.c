@@ -5,7 +5,7 @@
 
 static struct vrrp_ip network_of(struct vrrp_ip ip, unsigned prefix) {
         for (unsigned i = prefix; i < vrrp_ip_bits(&ip); i++)
-                ip.b[i / 8] &= (uint8_t) ~(0x80U >> i % 8);
+                ip.b[i / 8] &= (uint8_t)~(0x80U >> i % 8);
         return ip;
 }
 

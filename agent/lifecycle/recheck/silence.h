@@ -11,7 +11,7 @@ struct silence { /* one listing of the Nodes; starts as zeros, except the time *
         struct silence_entry {
                 struct node_stamp stamp;
                 int64_t first_seen_us;
-        } * v;
+        } *v;
         size_t n;
 };
 void silence_done(struct silence *s);

@@ -13,8 +13,8 @@
 #include "agent/lifecycle/remove/membership.h"
 #include "agent/state/members/reconcile.h"
 
-#define REMOVAL_STEP           "remove"            /* in the lock record */
-#define REMOVAL_PREFIX         "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
+#define REMOVAL_STEP   "remove"            /* in the lock record */
+#define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
 #define REMOVAL_CONSENT_PREFIX "/triarch/upkeep/consent/" /* + id: as in losses.h */
 
 struct removal {

@@ -94,9 +94,9 @@ static int add_provider(struct decrypt_keys *k, enum closeness closeness, const 
 }
 
 static enum closeness closeness_of(const struct ynode *entry) {
-        static const char *const patterns[] = {
-                [BY_ANY_GROUP] = "*.*", [BY_CORE_GROUP] = "*.", [BY_NAME] = "secrets"
-        };
+        static const char *const patterns[] = { [BY_ANY_GROUP] = "*.*",
+                                                [BY_CORE_GROUP] = "*.",
+                                                [BY_NAME] = "secrets" };
         const struct ynode *resource;
 
         for (enum closeness c = BY_NAME; c > NOT_FOR_SECRETS; c--)

@@ -38,7 +38,7 @@ struct snapshot_pages {
 };
 
 /* Makes room for one more element. The capacity is the next power of two. */
-#define GROW(v, n) ((n) < UINT32_MAX && (((n) & ((n)-1)) || ARRAY_RESIZE((v), (n) ? 2 * (n) : 1)))
+#define GROW(v, n) ((n) < UINT32_MAX && (((n) & ((n) - 1)) || ARRAY_RESIZE((v), (n) ? 2 * (n) : 1)))
 
 int snapshot_pages_new(const struct decrypt_keys *keys, struct snapshot_pages **ret) {
         if (!(*ret = calloc(1, sizeof **ret)))

@@ -8,7 +8,7 @@
 #include "agent/machine/runtime/files.h"
 
 enum { VERSION_TIMEOUT_MS = 30000, DEFAULTS_MAX = 1 << 16 };
-#define RELEASE(major, minor, patch) (((major)*1000 + (minor)) * 1000 + (patch))
+#define RELEASE(major, minor, patch) (((major) * 1000 + (minor)) * 1000 + (patch))
 
 /* Parses "1.6.20~ds1" or "v2.1.4". Returns 0 for anything else. */
 static unsigned parse(const char *version) {

@@ -155,7 +155,7 @@ static int walk(const struct walk *w, const char *path, const struct ynode *old,
                         r = walk(w, path, old->items[i], new->items[i]);
                 return r;
         }
-        if ((old && old->kind != YNODE_MAP) || (new &&new->kind != YNODE_MAP))
+        if ((old && old->kind != YNODE_MAP) || (new && new->kind != YNODE_MAP))
                 return w->fn(w->userdata, &(struct field_difference){ w->kind, path, old, new });
         r = walk_keys(w, path, old, NULL, old, new);
         return r != 0 ? r : walk_keys(w, path, new, old, old, new);

@@ -136,9 +136,9 @@ static bool should_retry(struct run *x, const struct manifest *m, int r, const s
 }
 
 static void report_write(struct run *x, const struct kube_ref *ref, const struct write_result *result) {
-        static const char *const verbs[] = {
-                [WRITE_CREATED] = "created", [WRITE_UPDATED] = "updated", [WRITE_REPLACED] = "replaced"
-        };
+        static const char *const verbs[] = { [WRITE_CREATED] = "created",
+                                             [WRITE_UPDATED] = "updated",
+                                             [WRITE_REPLACED] = "replaced" };
 
         if (result->outcome == WRITE_SKIPPED)
                 print_change("left", ref, " unchanged, because this hook is only for the installation");

@@ -8,8 +8,8 @@
 #define API(args)        CLUSTER "apiServer: {extraArgs: [" args "]}\n"
 #define ETCD(args)       CLUSTER "etcd: {local: {extraArgs: [" args "]}}\n"
 #define KUBELET_ARG(arg) INIT "nodeRegistration: {kubeletExtraArgs: [" arg "]}\n"
-#define KUBELET          CLUSTER "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
-#define PROXY            CLUSTER "---\napiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"
+#define KUBELET CLUSTER "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+#define PROXY   CLUSTER "---\napiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"
 
 static int load(const char *documents, struct config_flags flags, struct config **ret, struct error *e) {
         char text[2048];

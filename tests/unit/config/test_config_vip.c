@@ -127,7 +127,9 @@ static void test_low_priority_is_told(void **state) {
         static const char text[] =
                 "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\nnodeName: a\nvip: "
                 "{address: 10.0.0.9/24, interface: e, transport: ip, priority: %u}\n";
-        static const struct { unsigned priority, warnings; } cases[] = { { 33, 1 }, { 34, 0 } };
+        static const struct {
+                unsigned priority, warnings;
+        } cases[] = { { 33, 1 }, { 34, 0 } };
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

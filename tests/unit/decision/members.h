@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#define MS(n) ((uint64_t)(n)*1000)
+#define MS(n) ((uint64_t)(n) * 1000)
 enum { STEP_MS = 250, MEMBERS_MAX = 5, CHECK_TIMEOUT_US = 500000 };
 
 struct fake_member {

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#define MS(n) ((uint64_t)(n)*1000)
+#define MS(n) ((uint64_t)(n) * 1000)
 #define NOW   MS(10000)
 enum { TIMEOUT_US = 500000, NONCE = 7 };
 

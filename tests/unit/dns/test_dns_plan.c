@@ -241,7 +241,7 @@ static json_t *surge_pod_of(const struct cluster *c, const char *spec) {
         "{\"nodeSelectorTerms\": [" terms "]}}}}"
 #define NOT_ON(node) "{\"key\": \"metadata.name\", \"operator\": \"NotIn\", \"values\": [\"" node "\"]}"
 #define EXCLUDED     "\"matchFields\": [" NOT_ON("a") ", " NOT_ON("c") "]"
-#define ZONE(z)      "\"matchExpressions\": [{\"key\": \"zone\", \"operator\": \"In\", \"values\": [\"" z "\"]}]"
+#define ZONE(z) "\"matchExpressions\": [{\"key\": \"zone\", \"operator\": \"In\", \"values\": [\"" z "\"]}]"
 
 static void test_surge_pod_keeps_the_operators_affinity(void **state) {
         static const struct cluster c = { { BOTH_ON_A }, { A_B_C } };

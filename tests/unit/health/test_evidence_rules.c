@@ -9,10 +9,12 @@
 
 /* --- clocks, rule by rule: own, then peers */
 #define CLOCK(v, cor, dist, off)                                                                             \
-        {                                                                                                    \
-                .verdict = (v), .correction_s = (cor), .distance_s = (dist), .compared = true,               \
-                .offset_s = (off), .error_s = 0.001                                                          \
-        }
+        { .verdict = (v),                                                                                    \
+          .correction_s = (cor),                                                                             \
+          .distance_s = (dist),                                                                              \
+          .compared = true,                                                                                  \
+          .offset_s = (off),                                                                                 \
+          .error_s = 0.001 }
 #define GOOD(off)      CLOCK(CLOCK_GOOD, 0, 0.001, off)
 #define BENT(cor, off) CLOCK(CLOCK_OFFSET, cor, 0.001, off)
 #define FAR(dist)      CLOCK(CLOCK_OFFSET, 0, dist, 0)

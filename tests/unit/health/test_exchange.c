@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#define MS(n)    ((uint64_t)(n)*1000)
-#define SEC(n)   MS((n)*1000)
+#define MS(n)    ((uint64_t)(n) * 1000)
+#define SEC(n)   MS((n) * 1000)
 #define EPOCH_NS 1795408722000000000
 
 static struct exchange_report full_report(void) {

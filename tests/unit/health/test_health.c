@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#define MS(n)  ((uint64_t)(n)*1000)
-#define SEC(n) MS((n)*1000)
+#define MS(n)  ((uint64_t)(n) * 1000)
+#define SEC(n) MS((n) * 1000)
 
 struct sim {
         struct health h;

@@ -66,8 +66,8 @@ static void test_only_a_known_result_is_read(void **state) {
 }
 
 static void test_a_fault_is_never_withheld_or_hidden(void **state) {
-        const struct health_params params = { .enabled = {
-                                                      [HEALTH_API_SERVER] = true, [HEALTH_ETCD] = true } };
+        const struct health_params params = { .enabled = { [HEALTH_API_SERVER] = true,
+                                                           [HEALTH_ETCD] = true } };
         struct health h;
 
         (void)state;

@@ -12,7 +12,7 @@
 #define CLUSTER                                                                                              \
         "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\ncontrolPlaneEndpoint: "             \
         "api.example\nkubernetesVersion: v1.33.4\n"
-#define TAGS     "minor=33 patch=4 etcd=3.5.1-0 coredns=v1.0.2 pause=3.3 flannel=v0.0.4 flannel-cni-plugin=v0.0.5"
+#define TAGS "minor=33 patch=4 etcd=3.5.1-0 coredns=v1.0.2 pause=3.3 flannel=v0.0.4 flannel-cni-plugin=v0.0.5"
 #define RECORDED CLUSTER CONFIG_TAGS_MARK TAGS "\n"
 
 static struct config *parse(const char *text) {

@@ -31,12 +31,11 @@
 #define NO_OTHER LIST("")
 #define NETWORK(namespace, name, scheduled, read_only)                                                       \
         "{'metadata': {'namespace': '" namespace "', 'name': '" name                                         \
-                                                 "', 'uid': 'd'}, 'status': {'desiredNumberScheduled': 1, "  \
-                                                 "'currentNumberScheduled': " #scheduled                     \
-                                                 "}, 'spec': {'template': {'spec': {'hostNetwork': true, "   \
-                                                 "'volumes': [{'name': 'v', 'hostPath': {'path': "           \
-                                                 "'/etc/cni/net.d'}}], 'initContainers': [{'volumeMounts': " \
-                                                 "[{'name': 'v', 'readOnly': " #read_only "}]}]}}}}"
+        "', 'uid': 'd'}, 'status': {'desiredNumberScheduled': 1, "                                           \
+        "'currentNumberScheduled': " #scheduled "}, 'spec': {'template': {'spec': {'hostNetwork': true, "    \
+        "'volumes': [{'name': 'v', 'hostPath': {'path': "                                                    \
+        "'/etc/cni/net.d'}}], 'initContainers': [{'volumeMounts': "                                          \
+        "[{'name': 'v', 'readOnly': " #read_only "}]}]}}}}"
 #define NETWORK_POD                                                                                          \
         "{'metadata': {'name': 'own', 'ownerReferences': [{'uid': 'd'}]}, 'status': {'containerStatuses': "  \
         "[{'name': 'c', " CRASHES "}]}}"

@@ -19,8 +19,7 @@ static void put(const char *path, const char *text, size_t size) {
 }
 
 static void test_finds_it_whatever_stands_around_it(void **state) {
-#define TEXT(s)                                                                                              \
-        { (s), sizeof(s) - 1 }
+#define TEXT(s) { (s), sizeof(s) - 1 }
         static const struct {
                 const char *text;
                 size_t size;

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#define MS(n)  ((uint64_t)(n)*1000)
-#define SEC(n) MS((uint64_t)(n)*1000)
+#define MS(n)  ((uint64_t)(n) * 1000)
+#define SEC(n) MS((uint64_t)(n) * 1000)
 
 enum { FULL_POOL = 17, MANY = 255, PACKETS = 8192 };
 

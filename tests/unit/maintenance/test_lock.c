@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#define S(s) ((s)*UINT64_C(1000000))
+#define S(s) ((s) * UINT64_C(1000000))
 
 /* A master whose caller does everything at once, and whose world answers as it should. */
 struct host {

@@ -29,7 +29,7 @@ static struct world {
         bool job_hangs;   /* its stop fails */
         bool job_unaware; /* the Job does not learn of the interruption */
         struct halt_pods pods;
-} * world;
+} *world;
 
 static void record(const char *task, unsigned grace_s) {
         text_append(world->trace, sizeof world->trace, "[%.0f] %s", wait_seconds(&world->clock), task);

@@ -24,7 +24,7 @@ static int run(char out[OUTPUT], const char *const args[]) {
         r = posix_spawnp(&pid, "openssl", &actions, NULL, (char *const *)args, environ);
         posix_spawn_file_actions_destroy(&actions);
         close(pipe_fd[1]);
-        for (ssize_t k = 1; r == 0 && k > 0 && n<OUTPUT - 1; n += k> 0 ? (size_t)k : 0)
+        for (ssize_t k = 1; r == 0 && k > 0 && n < OUTPUT - 1; n += k > 0 ? (size_t)k : 0)
                 k = read(pipe_fd[0], out + n, OUTPUT - 1 - n);
         out[n] = '\0';
         close(pipe_fd[0]);

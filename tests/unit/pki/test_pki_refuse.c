@@ -8,7 +8,7 @@
 #define LEAF_CN "kube-apiserver-kubelet-client"
 #define KU      "critical,digitalSignature,keyEncipherment"
 #define BC      "critical,CA:FALSE"
-#define GOOD    .file = LEAF, .ca = CA, .ca_key = CA_KEY, .cn = LEAF_CN, .ku = KU, .eku = "clientAuth", .bc = BC
+#define GOOD .file = LEAF, .ca = CA, .ca_key = CA_KEY, .cn = LEAF_CN, .ku = KU, .eku = "clientAuth", .bc = BC
 
 static void spoil_issuer(void *state, struct pki_params *p) {
         (void)p;

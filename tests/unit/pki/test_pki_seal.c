@@ -182,11 +182,11 @@ static void test_keys(void **state) {
 
 /* Made by the first release that could. */
 static void test_old_one(void **state) {
-        static const char private
-                [] = "open-9a5dda44d5670ff0573d0654d39ebc4b5f50bbce236281b9de4fe04493d2685be64c9896",
-         hex[] = "74726961726368207365616c656420310a1214ef5a1b37099b1b65e7082cdecdfe071181a1edc39d"
-                 "49af9876fe886d832d0cba4405ae52d1c3a4e90bb00c5dd8fccae4193801dc1a4d131c943fcfcc0d"
-                 "57c2b2e183b27c2e2af1da2ef19500de2b011a2e74204778c4ff092b3b3713b2ae20";
+        static const char
+                private[] = "open-9a5dda44d5670ff0573d0654d39ebc4b5f50bbce236281b9de4fe04493d2685be64c9896",
+                hex[] = "74726961726368207365616c656420310a1214ef5a1b37099b1b65e7082cdecdfe071181a1edc39d"
+                        "49af9876fe886d832d0cba4405ae52d1c3a4e90bb00c5dd8fccae4193801dc1a4d131c943fcfcc0d"
+                        "57c2b2e183b27c2e2af1da2ef19500de2b011a2e74204778c4ff092b3b3713b2ae20";
         struct buffer sealed = { 0 }, opened;
         struct pair p;
 

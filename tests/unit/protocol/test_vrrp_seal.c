@@ -14,12 +14,9 @@ DEFINE_CLEANUP(struct vrrp_keyring *, vrrp_keyring_free)
 
 #include <cmocka.h>
 
-#define OTHER_BALLOT                                                                                         \
-        { .num = 4, .src = VECTOR_THIRD, .boot = 0xb003b003b003b003, .count = 1 }
-#define OWN_BALLOT                                                                                           \
-        { .num = 5, .src = VECTOR_SRC, .boot = VECTOR_BOOT, .count = 2 }
-#define RANK(c, p)                                                                                           \
-        { .class = c, .priority = p, .id = VECTOR_SRC }
+#define OTHER_BALLOT { .num = 4, .src = VECTOR_THIRD, .boot = 0xb003b003b003b003, .count = 1 }
+#define OWN_BALLOT   { .num = 5, .src = VECTOR_SRC, .boot = VECTOR_BOOT, .count = 2 }
+#define RANK(c, p)   { .class = c, .priority = p, .id = VECTOR_SRC }
 
 static struct vrrp_ip address(const char *text) {
         struct vrrp_ip a;

@@ -13,7 +13,7 @@
 
 enum { GAP = 25000, BOOT = 0xb001, OLD_BOOT = 0x01d };
 
-#define SEC(n) ((n)*UINT64_C(1000000))
+#define SEC(n) ((n) * UINT64_C(1000000))
 
 static enum vrrp_session_verdict feed(struct vrrp_session *s, enum vrrp_session_kind kind, uint64_t boot,
                                       uint64_t seq, uint64_t nonce, uint64_t now_us) {

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#define MS(n) ((uint64_t)(n)*1000)
+#define MS(n) ((uint64_t)(n) * 1000)
 enum { MAX_NODES = 5, MAX_IN_FLIGHT = 256, A = 100000, DELAY = 200 };
 
 struct packet {

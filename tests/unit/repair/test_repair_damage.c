@@ -13,11 +13,11 @@
 #define SIGBUS_IN(frame) LINE("fatal error: fault") LINE("[signal SIGBUS: bus error code=0x2]") LINE(frame)
 
 #define CRASH(message, frame, caller) LINE(message) LINE("goroutine 7 [running]:") LINE(frame) LINE(caller)
-#define BOUNDS                        "panic: runtime error: slice bounds out of range [::6703517582] with length 2147483647"
-#define BBOLT                         "go.etcd.io/bbolt.unsafeByteSlice(...)"
-#define OPEN                          "go.etcd.io/bbolt.Open({0xc0000, 0x1c}, 0x180)"
-#define NEW_SERVER                    "go.etcd.io/etcd/server/v3/etcdserver.NewServer({0x1})"
-#define APPLY                         "go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).apply(0x1)"
+#define BOUNDS     "panic: runtime error: slice bounds out of range [::6703517582] with length 2147483647"
+#define BBOLT      "go.etcd.io/bbolt.unsafeByteSlice(...)"
+#define OPEN       "go.etcd.io/bbolt.Open({0xc0000, 0x1c}, 0x180)"
+#define NEW_SERVER "go.etcd.io/etcd/server/v3/etcdserver.NewServer({0x1})"
+#define APPLY      "go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).apply(0x1)"
 
 static void expect_all(const char *const *logs, size_t n, bool damaged) {
         char line[LOG_TAIL_SIZE];

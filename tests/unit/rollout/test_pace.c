@@ -9,9 +9,9 @@
 
 /* Returns all steps as text: "etcd/half control plane/full ". */
 static const char *trace(struct pace_work w, unsigned parts) {
-        static const char *const waits[] = {
-                [LOCK_SETTLE_FULL] = "full", [LOCK_SETTLE_HALF] = "half", [LOCK_SETTLE_BRIEF] = "brief"
-        };
+        static const char *const waits[] = { [LOCK_SETTLE_FULL] = "full",
+                                             [LOCK_SETTLE_HALF] = "half",
+                                             [LOCK_SETTLE_BRIEF] = "brief" };
         static char text[256];
         size_t n = 0;
 

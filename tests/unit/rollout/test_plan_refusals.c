@@ -8,9 +8,9 @@
 #include "templates/render.h"
 #include "tests/unit/private_master.h"
 
-#define ENCRYPTED             "keys: {encryption: {active: k0123456789abcdef}}"
-#define ROTATING              "keys: {rotation: {cluster: 'accept:aaaaaaaaaaaaaaaa:bbbbbbbbbbbbbbbb:0'}}"
-#define SIGNING_KEY           "controllerManager: {extraArgs: [{name: cluster-signing-key-file, value: /own.key}]}"
+#define ENCRYPTED   "keys: {encryption: {active: k0123456789abcdef}}"
+#define ROTATING    "keys: {rotation: {cluster: 'accept:aaaaaaaaaaaaaaaa:bbbbbbbbbbbbbbbb:0'}}"
+#define SIGNING_KEY "controllerManager: {extraArgs: [{name: cluster-signing-key-file, value: /own.key}]}"
 #define API_FLAG(name, value) "apiServer: {extraArgs: [{name: " name ", value: '" value "'}]}"
 
 static void install(const struct config *c) {

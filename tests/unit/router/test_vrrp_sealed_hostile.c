@@ -117,7 +117,7 @@ static void forge_icmp(int raw, uint8_t from, uint8_t to, uint8_t type, uint8_t 
         d.quoted.tot_len = htons(120);
         for (size_t i = 0; i < sizeof d - sizeof d.ip; i += 2)
                 sum += (uint32_t)(p[i] << 8 | p[i + 1]);
-        d.icmp.checksum = htons((uint16_t) ~((sum & 0xffff) + (sum >> 16)));
+        d.icmp.checksum = htons((uint16_t)~((sum & 0xffff) + (sum >> 16)));
         assert_int_equal(sendto(raw, &d, sizeof d, 0, (struct sockaddr *)&sa, sizeof sa), sizeof d);
 }
 

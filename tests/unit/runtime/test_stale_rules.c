@@ -9,15 +9,20 @@
 
 enum { RUNS, DEAD };
 #define SANDBOX(its_id, n, at, dead)                                                                         \
-        {                                                                                                    \
-                .id = { its_id }, .pod_uid = "u", .is_sandbox = true, .attempt = (n), .created_ns = (at),    \
-                .is_dead = (dead)                                                                            \
-        }
+        { .id = { its_id },                                                                                  \
+          .pod_uid = "u",                                                                                    \
+          .is_sandbox = true,                                                                                \
+          .attempt = (n),                                                                                    \
+          .created_ns = (at),                                                                                \
+          .is_dead = (dead) }
 #define CONTAINER(its_id, in, its_name, n, at, dead)                                                         \
-        {                                                                                                    \
-                .id = { its_id }, .pod_uid = "u", .sandbox = { in }, .name = { its_name }, .attempt = (n),   \
-                .created_ns = (at), .is_dead = (dead)                                                        \
-        }
+        { .id = { its_id },                                                                                  \
+          .pod_uid = "u",                                                                                    \
+          .sandbox = { in },                                                                                 \
+          .name = { its_name },                                                                              \
+          .attempt = (n),                                                                                    \
+          .created_ns = (at),                                                                                \
+          .is_dead = (dead) }
 
 static void test_which_are_stale(void **state) {
         static struct {

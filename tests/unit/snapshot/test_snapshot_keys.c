@@ -20,8 +20,7 @@
         "k8s:enc:secretbox:v1:one:0123456789abcdefghijklmn"                                                  \
         "\xbe\xf0\x68\x87\x38\x0d\x06\x16\x04\xb2\x32\x9f\x61\x93\x6e\x4e\xf9\x91\x44\xd7\xb8\x29\x94\x7c"   \
         "\x82\xab"
-#define BYTES(text)                                                                                          \
-        { (const uint8_t *)(text), sizeof(text) - 1 }
+#define BYTES(text) { (const uint8_t *)(text), sizeof(text) - 1 }
 
 static void test_values(void **state) {
         static const struct {

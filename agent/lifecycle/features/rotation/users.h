@@ -25,7 +25,7 @@ struct users { /* must be zero-initialized */
         struct user {
                 enum user_type type;
                 char *name; /* owned; from the cluster, so it must be cleaned for output */
-        } * v;
+        } *v;
         size_t n;
 };
 void users_done(struct users *u);

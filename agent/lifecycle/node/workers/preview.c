@@ -239,7 +239,7 @@ static void check_skew(const struct node_info *n, const struct config *from, con
 static bool drops_vip(const struct config *from, const struct config *to) {
         const struct vip_config *old = config_vip(from), *new = config_vip(to);
 
-        for (size_t i = 0; old && new &&i < old->n_addresses; i++)
+        for (size_t i = 0; old && new && i < old->n_addresses; i++)
                 if (!config_is_vip(new, &old->addresses[i].ip))
                         return true;
         return false;

@@ -27,8 +27,7 @@ struct workers_options {
         int64_t resumed;                /* the generation for which the operator has continued the rollout */
         uint64_t revision;              /* 0: there is no key */
 };
-#define WORKERS_DEFAULTS                                                                                     \
-        { .max_unavailable = 10, .percent = true }
+#define WORKERS_DEFAULTS { .max_unavailable = 10, .percent = true }
 /* Parses the value of WORKERS_OPTIONS_KEY. Returns 0 or -EPROTO. Pure. */
 int workers_options_parse(const char *text, size_t size, struct workers_options *ret);
 int workers_options_load(const struct etcd_client *c, struct workers_options *ret, struct error *e);

@@ -22,7 +22,7 @@ enum {
 enum { SETTLE_S = 20, SETTLE_MIN_S = 3 };
 enum { POLLS_PER_S = 100 }; /* by all workers that wait for their signal */
 
-#define SECONDS(n) wait_begin((n)*UINT64_C(1000000), 0)
+#define SECONDS(n) wait_begin((n) * UINT64_C(1000000), 0)
 
 struct coordinator {
         struct session *s;

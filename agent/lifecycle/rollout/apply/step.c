@@ -40,9 +40,9 @@ const struct lock_step_type step_types[] = {
 
 /* ---- the state file ---- */
 
-static const char *const settle_words[] = {
-        [LOCK_SETTLE_FULL] = "full", [LOCK_SETTLE_HALF] = "half", [LOCK_SETTLE_BRIEF] = "brief"
-};
+static const char *const settle_words[] = { [LOCK_SETTLE_FULL] = "full",
+                                            [LOCK_SETTLE_HALF] = "half",
+                                            [LOCK_SETTLE_BRIEF] = "brief" };
 
 /* Reads the fields that older releases do not write. */
 static void read_pace(const json_t *o, struct step *s) {

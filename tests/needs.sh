@@ -33,7 +33,7 @@ check_machine() { # TEST
 	package/help | tools/chaos) need_namespaces ;;
 	tools/site | tools/toolchain) need_debian12 ;;
 	tools/gate) need_checkout ;;
-	style/layers) ;;
+	style/layers | style/nodiscard) ;;
 	style/format | style/tidy*) need_debian12 && need_checkout ;;
 	style/* | tools/lint | package/deb | package/ansible) need_debian12 ;; # other versions of a linter have other findings
 	esac
@@ -51,7 +51,7 @@ check_programs() { # TEST
 	tools/docs) need_python yaml jsonschema ;;
 	tools/site) need_programs mkdocs "${CHROMIUM:-chromium}" ;;
 	tools/chaos | tools/shards) need_python yaml ;;
-	tools/* | style/layers) need_python ;;
+	tools/* | style/layers | style/nodiscard) need_python ;;
 	package/ansible) need_programs ansible-lint ;;
 	package/completion) need_programs zsh fish python3 ;;
 	package/deb) need_programs lintian llvm-objdump-22 ;;

@@ -152,7 +152,7 @@ check_tidy() {
 run_style() { # NAME
 	case $1 in
 	format | tidy) one "$test" "check_$1" ;;
-	layers) one "$test" "${priority[@]}" tests/layers ;;
+	layers | nodiscard) one "$test" "${priority[@]}" "tests/$1" ;;
 	*) one "$test" "${priority[@]}" tests/lint "$1" ;;
 	esac
 }

@@ -28,11 +28,12 @@ check_machine() { # TEST
 	net/*) need_namespaces && { is_debian12 || ! net_test_uses "$1" 'lab/(programs|released)|\.\./containerd|dpkg' || need_debian12; } ;;
 	lab/*) need_lab ;;
 	suites/release) need_debian12 && need_namespaces && need_checkout ;;
+	package/from_source) need_debian12 && need_checkout && need_programs micromamba ;;
 	suites/* | package/rpm | package/tarball | tools/needs | tools/mirror) need_debian12 && need_namespaces ;;
 	package/help | tools/chaos) need_namespaces ;;
 	tools/site | tools/toolchain) need_debian12 ;;
 	tools/gate) need_checkout ;;
-	style/layers) ;;
+	style/layers | style/nodiscard) ;;
 	style/format | style/tidy*) need_debian12 && need_checkout ;;
 	style/* | tools/lint | package/deb | package/ansible) need_debian12 ;; # other versions of a linter have other findings
 	esac
@@ -42,7 +43,7 @@ check_programs() { # TEST
 	case ${1%-full} in
 	asan/* | fuzz/*) need_programs clang-22 ld.lld-22 ;;
 	style/c | style/tidy) need_programs clang-22 ld.lld-22 clang-tidy-22 ;;
-	style/format) need_programs clang-format ;;
+	style/format) need_programs clang-format-22 ;;
 	style/shell) need_programs shellcheck ;;
 	style/python) need_programs flake8 ;;
 	tools/lint) need_programs clang-tidy-22 shellcheck flake8 ;;
@@ -50,10 +51,11 @@ check_programs() { # TEST
 	tools/docs) need_python yaml jsonschema ;;
 	tools/site) need_programs mkdocs "${CHROMIUM:-chromium}" ;;
 	tools/chaos | tools/shards) need_python yaml ;;
-	tools/* | style/layers) need_python ;;
+	tools/* | style/layers | style/nodiscard) need_python ;;
 	package/ansible) need_programs ansible-lint ;;
 	package/completion) need_programs zsh fish python3 ;;
-	package/deb) need_programs lintian ;;
+	package/deb) need_programs lintian llvm-objdump-22 ;;
+	package/from_source) need_programs llvm-objdump-22 ;;
 	package/sign) need_programs openssl ;;
 	package/version) need_programs git dpkg rpm ;;
 	net/threads) need_programs clang-22 ip ;;

@@ -18,7 +18,7 @@ is_full() { [ "$TEST_CASE" = full ]; }
 configure() { # PRESET
 	local options=() compiler
 	compiler=$(packaging/toolchain cc) || return
-	is_debian12 || [ "$TRIARCH_STRICT" != 0 ] || options=(-DTRIARCH_WERROR=OFF) # another compiler has other warnings
+	is_debian12 || [ "$TRIARCH_STRICT" != 0 ] || options=(-DCMAKE_COMPILE_WARNING_AS_ERROR=OFF) # another compiler has other warnings
 	CC=$compiler cmake --preset "$1" "${options[@]}" && return
 	echo "The tests need Ninja, cmocka, and the packages in docs/getting-started/installation.md#build-for-one-distribution."
 	return 1
@@ -138,7 +138,7 @@ run_sim() { # NAME
 
 # --- style
 
-check_format() { git ls-files '*.c' '*.h' | "${priority[@]}" xargs -P "$jobs" -n 100 clang-format --dry-run -Werror; }
+check_format() { git ls-files '*.c' '*.h' | "${priority[@]}" xargs -P "$jobs" -n 100 clang-format-22 --dry-run -Werror; }
 
 # The analyzer's default of 225,000 nodes per function takes half an hour of processor time.
 check_tidy() {
@@ -152,7 +152,7 @@ check_tidy() {
 run_style() { # NAME
 	case $1 in
 	format | tidy) one "$test" "check_$1" ;;
-	layers) one "$test" "${priority[@]}" tests/layers ;;
+	layers | nodiscard) one "$test" "${priority[@]}" "tests/$1" ;;
 	*) one "$test" "${priority[@]}" tests/lint "$1" ;;
 	esac
 }

@@ -9,7 +9,8 @@
 #include "vrrp/link/clock.h"
 #include <errno.h>
 
-enum { RETRY_TICKS = 50, FORWARDING_TICKS = 10, REACHABLE_INTERVALS = 5, LOG_US = 600000000 };
+enum { RETRY_TICKS = 50, FORWARDING_TICKS = 10, LOG_US = 600000000 };
+constexpr uint64_t REACHABLE_INTERVALS = 5;
 
 struct agent_balance {
         struct agent *agent;
@@ -43,8 +44,7 @@ static struct agent_group *group_of(const struct agent *a) {
 static bool is_reachable(const struct vrrp_router_status *s, uint64_t id) {
         for (size_t i = 0; i < s->n_peers; i++)
                 if (s->peers[i].id == id)
-                        return vrrp_now_us() <
-                               s->peers[i].last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us;
+                        return vrrp_now_us() < s->peers[i].last_us + REACHABLE_INTERVALS * s->interval_us;
         return false;
 }
 
@@ -63,7 +63,8 @@ static bool is_eligible(const struct agent *a, const struct agent_transport *t,
                x->report.class == VRRP_HEALTHY && !x->report.standby;
 }
 
-static void add_targets(const struct agent_group *g, const struct vrrp_router_status *s, struct balance *b) {
+void agent_balance_targets(const struct agent_group *g, const struct vrrp_router_status *s,
+                           struct balance *b) {
         const struct agent_transport *t = g->transport;
 
         for (size_t i = 0; i < t->list.n; i++) {
@@ -94,7 +95,7 @@ static void decide(const struct agent *a, struct balance *ret) {
                         *ret = a->balance->given;
                 return;
         }
-        add_targets(g, &s, ret);
+        agent_balance_targets(g, &s, ret);
         for (size_t i = 0; i < g->vip->n_addresses && ret->n_vips < BALANCE_VIPS; i++)
                 if (g->vip->addresses[i].ip.family == ret->self.family)
                         ret->vips[ret->n_vips++] = g->vip->addresses[i].ip;

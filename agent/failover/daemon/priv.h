@@ -22,12 +22,13 @@ struct ifaddrs;
 struct local_addresses;
 struct lost;
 
-enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
-enum { /* for work that no event announces, and whose time is not critical */
-       AGENT_ROUTINE_US = 1000000,
+enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16 };
+constexpr uint64_t AGENT_FRESH_INTERVALS = 10;
+enum {                            /* for work that no event announces, and whose time is not critical */
        AGENT_SOON_US = 100000,    /* while a change is expected */
        AGENT_ACCURACY_US = 10000, /* of such timers */
 };
+constexpr uint64_t AGENT_ROUTINE_US = 1000000;
 
 /* The VIP keys of the sealed transport, as last read from one file. */
 struct agent_keys {
@@ -192,6 +193,9 @@ void agent_balance_changed(struct agent *a); /* after a change of role or of any
 /* Returns the active rules, or NULL if balancing is disabled or its state is unknown. Sets *ret_problem to
  * the reason why balancing fails, or to "". */
 const struct balance *agent_balance_now(const struct agent *a, const char **ret_problem);
+/* Adds the masters that may get new connections to *b. */
+void agent_balance_targets(const struct agent_group *g, const struct vrrp_router_status *s,
+                           struct balance *b);
 /* Tells whether connections to the VIP may have a translated destination. */
 bool agent_balance_translates(const struct agent *a);
 /* Reports that there was no such connection in a list that began at begun_us. */

@@ -6,8 +6,8 @@
 #include <time.h>
 
 #define TMPL_TABLES_DATE     "2027-01-01" /* later releases of any program may be missing from the tables */
-#define TMPL_DEFAULT_VERSION "v1.36.8"
-#define TMPL_UPGRADE_EXAMPLE "v1.37.4" /* for the help: a valid upgrade from the default */
+#define TMPL_DEFAULT_VERSION "v1.37.4"
+#define TMPL_UPGRADE_EXAMPLE "v1.38.0" /* for the help: a valid upgrade from the default */
 
 /* Returns the highest known patch level of a minor version. */
 unsigned tmpl_patch_newest(unsigned minor);

@@ -15,8 +15,8 @@ enum machine_role needs_machine_role(void);
 
 /* Fails, with the place to run the command in *e, if this machine or user lacks what it needs. A command
  * calls it after it has checked its arguments, so that a usage error is the same on every machine. */
-int needs_check(const struct common *parsed, struct error *e);
+[[nodiscard]] int needs_check(const struct common *parsed, struct error *e);
 /* Returns the error for a machine without a cluster. `role` is "master" or "worker". */
-int needs_cluster(const char *path, const char *role, struct error *e);
+[[nodiscard]] int needs_cluster(const char *path, const char *role, struct error *e);
 
 #endif

@@ -14,21 +14,21 @@ struct binding {
  * NULL name, and may be NULL. --yes is accepted even without a binding. Subcommands stay in c->args. Returns
  * 0; 1 if help was printed and the program should exit with 0; or -EINVAL with *e (EXIT_INPUT) for an invalid
  * option, or for a missing or unknown subcommand. */
-int command_parse(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
-                  struct error *e);
+[[nodiscard]] int command_parse(int argc, char **argv, const char *path, const struct binding *table,
+                                struct common *c, struct error *e);
 
 /* Works like command_parse(), but rejects positional arguments and the common options in c->without, which
  * the caller sets first. */
-int command_parse_only(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
-                       struct error *e);
+[[nodiscard]] int command_parse_only(int argc, char **argv, const char *path, const struct binding *table,
+                                     struct common *c, struct error *e);
 
 /* Rejects the options that the tree does not list for the subcommand in c->args[0]. The targets in `table`
  * must have been false or NULL before command_parse(). With a NULL table, checks only -o and --root. */
-int command_check_options(const char *path, const struct binding *table, const struct common *c,
-                          struct error *e);
+[[nodiscard]] int command_check_options(const char *path, const struct binding *table, const struct common *c,
+                                        struct error *e);
 /* Calls command_parse() and command_check_options(), and rejects any argument after the subcommand. */
-int command_parse_verb(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
-                       struct error *e);
+[[nodiscard]] int command_parse_verb(int argc, char **argv, const char *path, const struct binding *table,
+                                     struct common *c, struct error *e);
 
 /* Warns about an option that the subcommand accepts, for the sake of existing scripts, but does not use. */
 void command_warn_unused(const char *command, const char *verb, const char *option);

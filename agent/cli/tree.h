@@ -86,7 +86,7 @@ bool tree_option_is_common(const struct command *c, const char *name);
 bool tree_option_is_hidden(const struct command *c, const char *name);
 /* Fills *e (EXIT_INPUT) for an unknown subcommand, with a suggestion if one is similar, or for a missing one
  * if `word` is NULL. Returns -EINVAL. */
-int tree_unknown(const struct command *parent, const char *word, struct error *e);
+[[nodiscard]] int tree_unknown(const struct command *parent, const char *word, struct error *e);
 
 /* The state after a partial or invalid command line. The strings are borrowed from the words. */
 struct tree_position {

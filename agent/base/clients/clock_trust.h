@@ -38,12 +38,12 @@ void clock_check_agent(const char *socket_path, double tolerance_s, struct clock
 void clock_check_worker(const char *node, struct clock_check *ret);
 
 /* Sets *e to "refusing to ACTION, because ...", with the remedy and the override. Returns -EINVAL. */
-int clock_refuse(const struct clock_check *check, const char *action, struct error *e);
+[[nodiscard]] int clock_refuse(const struct clock_check *check, const char *action, struct error *e);
 /* Checks a master's clock, and refuses unless it has at least that trust. */
-int clock_require(const char *root, const struct config *c, enum clock_trust least, const char *action,
-                  struct error *e);
+[[nodiscard]] int clock_require(const char *root, const struct config *c, enum clock_trust least,
+                                const char *action, struct error *e);
 /* Does the same for automatic work, which has no override. */
-int clock_allows_step(const struct config *c, enum clock_trust least, struct error *e);
+[[nodiscard]] int clock_allows_step(const struct config *c, enum clock_trust least, struct error *e);
 
 /* Tells whether a time server agrees with this clock. chronyd notices a serious jump at once. */
 bool chrony_confirms_clock(uint16_t port);

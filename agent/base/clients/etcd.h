@@ -61,20 +61,21 @@ struct etcd_client etcd_client_with(const struct etcd_files *f, const char *endp
 /* Reads the linearizable member list, which includes every change committed before the call. Decisions to
  * add, promote or remove a member, or to treat it as removed, must use only this list. Returns -EAGAIN if
  * there is no quorum or the member is partitioned from the others. */
-int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, struct error *e);
+[[nodiscard]] int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, struct error *e);
 /* Reads the queried member's local view of the member list, which also works without a quorum. For display
  * only. */
-int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret, struct error *e);
+[[nodiscard]] int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret,
+                                         struct error *e);
 /* The versions that etcd reports to any client, regardless of its permissions. */
 enum { ETCD_VERSION_SIZE = 32 };
 struct etcd_version {
         char server[ETCD_VERSION_SIZE];  /* "3.6.8": the queried member */
         char cluster[ETCD_VERSION_SIZE]; /* "3.5.0": the oldest member; initially "not_decided" */
 };
-int etcd_version(const struct etcd_client *c, struct etcd_version *ret, struct error *e);
-int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, uint64_t *ret_id,
-                            struct etcd_members *ret, struct error *e);
-int etcd_member_promote(const struct etcd_client *c, uint64_t id, struct error *e);
-int etcd_member_remove(const struct etcd_client *c, uint64_t id, struct error *e);
+[[nodiscard]] int etcd_version(const struct etcd_client *c, struct etcd_version *ret, struct error *e);
+[[nodiscard]] int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, uint64_t *ret_id,
+                                          struct etcd_members *ret, struct error *e);
+[[nodiscard]] int etcd_member_promote(const struct etcd_client *c, uint64_t id, struct error *e);
+[[nodiscard]] int etcd_member_remove(const struct etcd_client *c, uint64_t id, struct error *e);
 
 #endif

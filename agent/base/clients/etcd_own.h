@@ -21,11 +21,12 @@ void etcd_own_pick(const struct config *c, struct etcd_client *client);
 
 /* Combines etcd_own() and etcd_own_pick() for one operation. The client borrows ret_files and c. Sets *e
  * on failure. */
-int etcd_own_client(const struct config *c, const char *root, unsigned timeout_ms,
-                    struct etcd_files *ret_files, struct etcd_client *ret, struct error *e);
+[[nodiscard]] int etcd_own_client(const struct config *c, const char *root, unsigned timeout_ms,
+                                  struct etcd_files *ret_files, struct etcd_client *ret, struct error *e);
 
 /* Lists the members for display. Returns -ENOENT with *e if the client key is missing on this node or this
  * user cannot read it. Otherwise works like etcd_member_list_local(). */
-int etcd_own_members(const struct config *c, unsigned timeout_ms, struct etcd_members *ret, struct error *e);
+[[nodiscard]] int etcd_own_members(const struct config *c, unsigned timeout_ms, struct etcd_members *ret,
+                                   struct error *e);
 
 #endif

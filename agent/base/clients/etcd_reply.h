@@ -9,7 +9,7 @@
 int etcd_reply_error(const char *call, unsigned code, const char *message, struct error *e);
 
 /* Sets *e for a response that cannot be used, and returns -EBADMSG. */
-int etcd_reply_malformed(const char *call, struct error *e);
+[[nodiscard]] int etcd_reply_malformed(const char *call, struct error *e);
 
 struct etcd_header {
         bool present;
@@ -18,15 +18,16 @@ struct etcd_header {
 /* Reads the ResponseHeader of any unary call. Returns 0 or -EBADMSG. */
 int etcd_reply_header(const void *body, size_t size, struct etcd_header *ret);
 /* Reads the header, and then the table's fields as pb_read() does. `call` names the request in *e. */
-int etcd_reply_read(const char *call, const void *body, size_t size, const struct pb_field *fields,
-                    struct etcd_header *ret, struct error *e);
+[[nodiscard]] int etcd_reply_read(const char *call, const void *body, size_t size,
+                                  const struct pb_field *fields, struct etcd_header *ret, struct error *e);
 /* Tests whether a string field is valid UTF-8 without a NUL. */
 bool etcd_reply_is_text(const struct pb_value *v);
 
 /* Parse the responses to member/list and member/add. ret may be NULL. *ret_id receives the ID of the new
  * member, or 0 if it is absent. Return 0 or -EBADMSG. The outputs are set only on success. */
-int etcd_reply_member_list(const void *body, size_t size, struct etcd_members *ret, struct error *e);
-int etcd_reply_member_add(const void *body, size_t size, struct etcd_members *ret, uint64_t *ret_id,
-                          struct error *e);
+[[nodiscard]] int etcd_reply_member_list(const void *body, size_t size, struct etcd_members *ret,
+                                         struct error *e);
+[[nodiscard]] int etcd_reply_member_add(const void *body, size_t size, struct etcd_members *ret,
+                                        uint64_t *ret_id, struct error *e);
 
 #endif

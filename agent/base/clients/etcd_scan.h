@@ -19,8 +19,8 @@ struct etcd_scan {                 /* zeros are the beginning */
 typedef int (*etcd_scan_fn)(void *userdata, const char *key, const uint8_t *value, size_t size);
 
 /* Visits the next page of at most ETCD_SCAN_PAGE keys that begin with `prefix`. */
-int etcd_scan_page(const struct etcd_client *c, const char *prefix, struct etcd_scan *s, etcd_scan_fn fn,
-                   void *userdata, struct error *e);
+[[nodiscard]] int etcd_scan_page(const struct etcd_client *c, const char *prefix, struct etcd_scan *s,
+                                 etcd_scan_fn fn, void *userdata, struct error *e);
 /* Does the same for a RangeResponse that was already received. Returns -EBADMSG if it is malformed. Pure. */
 int etcd_scan_parse(const uint8_t *data, size_t size, struct etcd_scan *s, etcd_scan_fn fn, void *userdata);
 

@@ -9,7 +9,7 @@
 struct etcd_store {
         uint64_t cluster, member, revision, keys;
 };
-int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct error *e);
+[[nodiscard]] int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct error *e);
 
 /* The stream has the format of `etcdctl snapshot save`: the database, followed by its SHA-256 hash. */
 enum { ETCD_SNAPSHOT_HASH = 32 };
@@ -33,6 +33,7 @@ DEFINE_CLEANUP(struct etcd_transfer *, etcd_transfer_free)
 /* Downloads a snapshot. Returns 0 if it is complete and matches its hash, or -EBADMSG if it is truncated
  * or corrupt. Other errors are as in agent/base/clients/etcd.h. The error of a callback in `to` is returned
  * without setting *e. */
-int etcd_snapshot(const struct etcd_client *c, const struct etcd_snapshot_to *to, struct error *e);
+[[nodiscard]] int etcd_snapshot(const struct etcd_client *c, const struct etcd_snapshot_to *to,
+                                struct error *e);
 
 #endif

@@ -14,10 +14,10 @@ struct etcd_status {
 };
 /* Queries the member at the client's endpoint. Needs no quorum. Errors are as in agent/base/clients/etcd.h.
  */
-int etcd_status(const struct etcd_client *c, struct etcd_status *ret, struct error *e);
+[[nodiscard]] int etcd_status(const struct etcd_client *c, struct etcd_status *ret, struct error *e);
 
 /* Parses the response to maintenance/status. Pure. */
-int etcd_status_parse(const void *body, size_t size, struct etcd_status *ret, struct error *e);
+[[nodiscard]] int etcd_status_parse(const void *body, size_t size, struct etcd_status *ret, struct error *e);
 /* Tests whether this member would immediately count toward the quorum if another member stopped now: it is
  * a voter, follows the same leader, reports no problem, and has applied the log except for entries in
  * flight. `leader` and `committed` come from the most up-to-date member. `why` receives the reason if the

@@ -24,9 +24,9 @@ const char *etcd_objects_prefix(const struct config *c, char out[256]);
 struct etcd_tenant etcd_tenant_of(const struct config *c);
 /* Looks up the prefix in etcd. Returns 1 if this master is listed there, 0 if not, or an error as in
  * etcd.h. */
-int etcd_tenant_find(const struct etcd_client *c, enum etcd_place *ret, struct error *e);
+[[nodiscard]] int etcd_tenant_find(const struct etcd_client *c, enum etcd_place *ret, struct error *e);
 /* Translates a key or prefix into a malloc'ed one. Queries etcd if the client does not know its prefix
  * yet. */
-int etcd_tenant_key(const struct etcd_client *c, const char *key, char **ret, struct error *e);
+[[nodiscard]] int etcd_tenant_key(const struct etcd_client *c, const char *key, char **ret, struct error *e);
 
 #endif

@@ -20,7 +20,7 @@ struct gap_meter_measure {
  * are pending, and less often while the server takes longer than that to respond. Any HTTP status below
  * 500 counts as a response, because anonymous requests may be forbidden. curl_global_init() must have been
  * called. */
-int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e);
+[[nodiscard]] int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e);
 /* Returns the measurements since the last call or the start, and resets them. */
 void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret);
 void gap_meter_free(struct gap_meter *p);

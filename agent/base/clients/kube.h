@@ -32,15 +32,15 @@ struct kube_identity {
 };
 
 /* Creates a client without connecting. Returns -EINVAL with *e for an invalid identity. */
-int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e);
+[[nodiscard]] int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e);
 /* Creates a client from the current-context of a kubeconfig file (real path). `server` overrides the
  * file's server URL unless it is NULL. Returns -ENOENT if the file does not exist, or -EINVAL if it is not
  * a valid kubeconfig. `e` may be NULL. */
-int kube_open(const char *kubeconfig, const char *server, struct kube **ret, struct error *e);
+[[nodiscard]] int kube_open(const char *kubeconfig, const char *server, struct kube **ret, struct error *e);
 /* Creates an admin client for this master's own API server, or on a witness for the server in admin.conf.
  * Calls are not retried. */
 struct config;
-int kube_open_local(const struct config *c, struct kube **ret, struct error *e);
+[[nodiscard]] int kube_open_local(const struct config *c, struct kube **ret, struct error *e);
 void kube_free(struct kube *k);
 DEFINE_CLEANUP(struct kube *, kube_free)
 
@@ -69,37 +69,39 @@ struct kube_ref {
  *  - -ENOMEM.
  * ret may be NULL. *ret receives the object as the API server stores it, and the caller owns it
  * (json_decref). */
-int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
-int kube_create(struct kube *k, const json_t *object, json_t **ret, struct error *e);
-int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
+[[nodiscard]] int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
+[[nodiscard]] int kube_create(struct kube *k, const json_t *object, json_t **ret, struct error *e);
+[[nodiscard]] int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* Deletes without a grace period, because only a running kubelet can complete a graceful deletion. */
-int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
+[[nodiscard]] int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* Lists all objects of a kind, page by page, as one array. The objects lack their managed fields, a pod's
  * containers and a node's images. A service with a memory limit uses kube_query.h instead. */
-int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
+[[nodiscard]] int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 /* Counts the objects of a kind with one small request. */
-int kube_count(struct kube *k, const struct kube_ref *ref, size_t *ret, struct error *e);
+[[nodiscard]] int kube_count(struct kube *k, const struct kube_ref *ref, size_t *ret, struct error *e);
 /* Lists the objects with one label from the API server's cache, which may lag behind but needs no etcd
  * quorum. The label and its value must need no URL escaping. A NULL value matches any. */
-int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,
-                     json_t **ret, struct error *e);
+[[nodiscard]] int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label,
+                                   const char *value, json_t **ret, struct error *e);
 /* Evicts a pod. Returns -EAGAIN at once if a disruption budget does not allow it. */
-int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
+[[nodiscard]] int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
 
 enum kube_patch { KUBE_PATCH_STRATEGIC, KUBE_PATCH_MERGE, KUBE_PATCH_JSON };
-int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how, const json_t *patch,
-               json_t **ret, struct error *e);
+[[nodiscard]] int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how,
+                             const json_t *patch, json_t **ret, struct error *e);
 
 /* Patches only the object's status, with a strategic merge patch. */
-int kube_patch_status(struct kube *k, const struct kube_ref *ref, const json_t *patch, struct error *e);
+[[nodiscard]] int kube_patch_status(struct kube *k, const struct kube_ref *ref, const json_t *patch,
+                                    struct error *e);
 
 /* Does a server-side apply as KUBE_FIELD_MANAGER, and rejects unknown fields. Without `force`, returns
  * -EBUSY if another manager has set a field to a different value. */
-int kube_server_apply(struct kube *k, const json_t *object, bool force, json_t **ret, struct error *e);
+[[nodiscard]] int kube_server_apply(struct kube *k, const json_t *object, bool force, json_t **ret,
+                                    struct error *e);
 
 /* Builds a reference that borrows its strings from the object. Returns -EINVAL if the object has no
  * apiVersion, kind or name. */
-int kube_ref_of(const json_t *object, struct kube_ref *ret, struct error *e);
+[[nodiscard]] int kube_ref_of(const json_t *object, struct kube_ref *ret, struct error *e);
 /* Returns the borrowed string at a path of keys ("data", "kubeconfig", NULL), or NULL if there is no
  * string there. */
 const char *kube_string(const json_t *object, ...) __attribute__((sentinel));

@@ -17,8 +17,8 @@ bool admission_api_is_down(int r, const struct error *e);
 
 /* Does a forced server-side apply, unless the object exists with the same top-level fields. The metadata is
  * not compared. The API server calls the webhooks even for an apply that changes nothing. */
-int admission_apply_if_changed(struct kube *k, const json_t *object, struct error *e);
+[[nodiscard]] int admission_apply_if_changed(struct kube *k, const json_t *object, struct error *e);
 /* Creates an object as a server-side dry run. Errors are as in kube.h. */
-int admission_try_create(struct kube *k, const json_t *object, struct error *e);
+[[nodiscard]] int admission_try_create(struct kube *k, const json_t *object, struct error *e);
 
 #endif

@@ -14,19 +14,20 @@ struct kube_any { /* the caller sets the first two fields, which are borrowed */
 void kube_any_done(struct kube_any *a);
 
 /* In all calls, the namespace of a cluster-scoped kind is ignored, and a missing one means "default". */
-int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
+[[nodiscard]] int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
 /* Does the same, but tries the group's preferred version if that of `ref` is no longer served. `ref` then
  * borrows from `version`. `fields` is as in kube_filter.h, or NULL for all. */
-int kube_any_find(struct kube_any *a, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE],
-                  const char *fields, json_t **ret, struct error *e);
+[[nodiscard]] int kube_any_find(struct kube_any *a, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE],
+                                const char *fields, json_t **ret, struct error *e);
 /* Formats the name of the CustomResourceDefinition for an object that this client has read. Returns false if
  * the kind cannot have one. */
 bool kube_any_definition(const struct kube_any *a, const struct kube_ref *ref, char ret[KUBE_SUBJECT_SIZE]);
 /* List the objects of a kind as an array, in one request: all of them, or only the metadata of those with a
  * label, which must need no URL escaping. ref->name is NULL. */
-int kube_any_list(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
-int kube_any_list_metadata(struct kube_any *a, const struct kube_ref *ref, const char *label, json_t **ret,
-                           struct error *e);
+[[nodiscard]] int kube_any_list(struct kube_any *a, const struct kube_ref *ref, json_t **ret,
+                                struct error *e);
+[[nodiscard]] int kube_any_list_metadata(struct kube_any *a, const struct kube_ref *ref, const char *label,
+                                         json_t **ret, struct error *e);
 
 struct kube_remarks {        /* each may be "" */
         char warnings[900];  /* of the API server */
@@ -34,17 +35,19 @@ struct kube_remarks {        /* each may be "" */
 };
 /* Does a forced server-side apply. Returns -EINVAL also for a field that the schema lacks. In this call and
  * the next, a NULL body means that the caller is out of memory. */
-int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret,
-                   struct kube_remarks *ret_remarks, struct error *e);
+[[nodiscard]] int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret,
+                                 struct kube_remarks *ret_remarks, struct error *e);
 /* Sends a JSON merge patch. */
-int kube_any_patch(struct kube_any *a, const struct kube_ref *ref, const json_t *patch, bool dry_run,
-                   struct error *e);
+[[nodiscard]] int kube_any_patch(struct kube_any *a, const struct kube_ref *ref, const json_t *patch,
+                                 bool dry_run, struct error *e);
 /* Deletes the object and its dependents, but only if it has that UID. */
-int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e);
+[[nodiscard]] int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid,
+                                  struct error *e);
 /* Does the same without discovery, for a kind that kube.h supports. */
-int kube_delete_uid(struct kube *k, const struct kube_ref *ref, const char *uid, struct error *e);
+[[nodiscard]] int kube_delete_uid(struct kube *k, const struct kube_ref *ref, const char *uid,
+                                  struct error *e);
 /* Finds the API version that the server prefers for the group of `api_version`. */
-int kube_any_preferred(struct kube_any *a, const char *api_version, char ret[KUBE_SUBJECT_SIZE],
-                       struct error *e);
+[[nodiscard]] int kube_any_preferred(struct kube_any *a, const char *api_version, char ret[KUBE_SUBJECT_SIZE],
+                                     struct error *e);
 
 #endif

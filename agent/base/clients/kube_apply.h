@@ -14,8 +14,8 @@ enum kube_outcome { KUBE_KEPT, KUBE_MADE, KUBE_CHANGED };
 typedef void (*kube_report_fn)(void *userdata, enum kube_outcome outcome, const char *object);
 
 /* Applies one object. *ret_outcome is KUBE_KEPT if its resourceVersion did not change. */
-int kube_put(struct kube *k, const json_t *object, enum kube_mode mode, enum kube_outcome *ret_outcome,
-             struct error *e);
+[[nodiscard]] int kube_put(struct kube *k, const json_t *object, enum kube_mode mode,
+                           enum kube_outcome *ret_outcome, struct error *e);
 
 /* Tells whether the API server says that one of an array of objects does not exist. It stops at the first
  * other failure. */
@@ -30,11 +30,12 @@ struct kube_text {
 };
 /* Applies all documents of the text in order, and stops at the first failure. Idempotent. `report` may be
  * NULL. */
-int kube_apply(struct kube *k, const struct kube_text *t, kube_report_fn report, void *userdata,
-               struct error *e);
+[[nodiscard]] int kube_apply(struct kube *k, const struct kube_text *t, kube_report_fn report, void *userdata,
+                             struct error *e);
 
 /* Converts the documents of a text into the array of JSON objects that kube_apply() sends. Returns -EINVAL
  * for invalid input. Pure. */
-int kube_objects_parse(const char *text, size_t size, const char *name, json_t **ret, struct error *e);
+[[nodiscard]] int kube_objects_parse(const char *text, size_t size, const char *name, json_t **ret,
+                                     struct error *e);
 
 #endif

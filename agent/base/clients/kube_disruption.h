@@ -7,7 +7,7 @@
 
 /* Sets the condition on the pod with that UID. A kubelet's credentials suffice for its own pods. Errors are
  * as in kube.h. */
-int kube_mark_disrupted(struct kube *k, const struct kube_ref *pod, const char *uid, const char *reason,
-                        const char *message, struct error *e);
+[[nodiscard]] int kube_mark_disrupted(struct kube *k, const struct kube_ref *pod, const char *uid,
+                                      const char *reason, const char *message, struct error *e);
 
 #endif

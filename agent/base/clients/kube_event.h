@@ -14,6 +14,6 @@ struct kube_event {
 };
 
 /* Creates the event. Errors are as in kube.h; -EEXIST occurs only without `renew`. */
-int kube_event_write(struct kube *k, const struct kube_event *event, struct error *e);
+[[nodiscard]] int kube_event_write(struct kube *k, const struct kube_event *event, struct error *e);
 
 #endif

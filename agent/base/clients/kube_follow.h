@@ -26,6 +26,6 @@ void kube_follow_done(struct kube_follow *f);
 
 /* Waits up to timeout_ms, and delivers what has arrived. Returns a negative errno with *e if a connection has
  * failed or ended. The object may then be deleted unnoticed. Call it again in any case. */
-int kube_follow_run(struct kube_follow *f, unsigned timeout_ms, struct error *e);
+[[nodiscard]] int kube_follow_run(struct kube_follow *f, unsigned timeout_ms, struct error *e);
 
 #endif

@@ -17,8 +17,8 @@ struct kube_node_marks {             /* borrowed */
  * kubelet may not have registered it yet, and returns -ENOENT after wait_ms. Server-side apply is not
  * used, because the taints are one atomic list that the node controllers also change. Instead, the patch
  * is conditional on the resourceVersion and is retried on a conflict. */
-int kube_node_mark(struct kube *k, const char *name, const struct kube_node_marks *marks, unsigned wait_ms,
-                   enum kube_outcome *ret_outcome, struct error *e);
+[[nodiscard]] int kube_node_mark(struct kube *k, const char *name, const struct kube_node_marks *marks,
+                                 unsigned wait_ms, enum kube_outcome *ret_outcome, struct error *e);
 
 /* Builds the patch (application/merge-patch+json) for a Node object from the API server. *ret is NULL if
  * nothing is missing. Returns 0, -EBADMSG if the object is not a Node, or -ENOMEM. Pure. */

@@ -52,7 +52,8 @@ void kube_wrap_fields(const char *outer, const char *fields, char out[KUBE_FIELD
 
 /* Sends one request, and retries it after temporary failures. Returns 0 with the API server's final
  * response in *ret, or a negative errno as in kube.h if there is none. */
-int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e);
+[[nodiscard]] int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret,
+                            struct error *e);
 
 /* Prepares k->easy for a GET without a limit on its time or size. The caller sets the write function, and
  * frees *ret_headers after the transfer. Returns 0 or a negative errno. */
@@ -62,7 +63,7 @@ enum { KUBE_PATH_SIZE = 2048 };
 /* Builds a path such as "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy", or the path of the
  * collection if ref->name is not set. Returns -EOPNOTSUPP for an unsupported kind, or -EINVAL for a name
  * that is not a valid path segment or for an unexpected or missing namespace. */
-int kube_path(const struct kube_ref *ref, char out[KUBE_PATH_SIZE], struct error *e);
+[[nodiscard]] int kube_path(const struct kube_ref *ref, char out[KUBE_PATH_SIZE], struct error *e);
 
 /* Converts a non-2xx response into an error message with the object, the API server's reason and a remedy.
  * Returns a negative errno as in kube.h. Pure. */

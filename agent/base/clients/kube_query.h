@@ -24,13 +24,13 @@ struct kube_query {
 
 /* Calls `fn` for each object. `fn` may use the client. `ret_version` receives the list's resourceVersion, and
  * may be NULL. */
-int kube_query_each(struct kube *k, const struct kube_query *q, kube_object_fn fn, void *userdata,
-                    char ret_version[KUBE_VERSION_SIZE], struct error *e);
+[[nodiscard]] int kube_query_each(struct kube *k, const struct kube_query *q, kube_object_fn fn,
+                                  void *userdata, char ret_version[KUBE_VERSION_SIZE], struct error *e);
 /* Returns the objects as an array. Use it only if `fields` and `keep` limit the size of that array. */
-int kube_query_list(struct kube *k, const struct kube_query *q, json_t **ret, struct error *e);
+[[nodiscard]] int kube_query_list(struct kube *k, const struct kube_query *q, json_t **ret, struct error *e);
 /* Works like kube_watch_add(), for some fields of the objects. */
-int kube_watch_add_fields(struct kube_watch *w, const struct kube_ref *ref, const char *fields,
-                          kube_object_fn fn, struct error *e);
+[[nodiscard]] int kube_watch_add_fields(struct kube_watch *w, const struct kube_ref *ref, const char *fields,
+                                        kube_object_fn fn, struct error *e);
 
 bool kube_is_mirror_pod(const json_t *pod);
 

@@ -18,11 +18,12 @@ struct kube_token {                    /* borrowed */
 
 /* Renders the Secret as YAML. The result is malloc'ed and secret. Returns -EINVAL if the token is
  * malformed or a usage is unknown. */
-int kube_token_render(const struct kube_token *t, char **ret, size_t *ret_size, struct error *e);
+[[nodiscard]] int kube_token_render(const struct kube_token *t, char **ret, size_t *ret_size,
+                                    struct error *e);
 
 /* Creates the token in the cluster. If the same token already exists, it is left unchanged, including its
  * expiration. Returns -EEXIST if a different token has the same ID. */
-int kube_bootstrap_token_put(struct kube *k, const struct kube_token *t, enum kube_outcome *ret_outcome,
-                             struct error *e);
+[[nodiscard]] int kube_bootstrap_token_put(struct kube *k, const struct kube_token *t,
+                                           enum kube_outcome *ret_outcome, struct error *e);
 
 #endif

@@ -7,9 +7,9 @@
 
 /* Returns 1 if a halt, reboot or kexec has begun or a shutdown is scheduled, 0 if not, or a negative errno
  * with *e if systemd does not respond. */
-int shutdown_pending(struct error *e);
+[[nodiscard]] int shutdown_pending(struct error *e);
 /* Does the same, but returns 1 only if systemd is already stopping the units. */
-int shutdown_in_progress(struct error *e);
+[[nodiscard]] int shutdown_in_progress(struct error *e);
 
 struct shutdown_schedule {
         char text[80]; /* "reboot at 2027-01-05 02:00 CET" */

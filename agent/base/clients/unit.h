@@ -28,19 +28,19 @@
 #define UNIT_KUBELET         "kubelet.service"
 
 struct unit_bus;
-int unit_bus_open(struct unit_bus **ret, struct error *e);
+[[nodiscard]] int unit_bus_open(struct unit_bus **ret, struct error *e);
 void unit_bus_free(struct unit_bus *b);
-int unit_daemon_reload(struct unit_bus *b, struct error *e);
+[[nodiscard]] int unit_daemon_reload(struct unit_bus *b, struct error *e);
 /* Enable or disable a unit, and reload the unit files if a link was created or removed. */
-int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
-int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+[[nodiscard]] int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+[[nodiscard]] int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
 /* Enables a unit without the slow reload, so that the caller can reload once for several units. */
-int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+[[nodiscard]] int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
 /* Start, restart or stop a unit, and wait for the job to complete. A failed job is an error that names the
  * job's result. */
-int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
-int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
-int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+[[nodiscard]] int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+[[nodiscard]] int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+[[nodiscard]] int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
 /* Starts a unit over a connection of its own, and ignores any failure. */
 void unit_wake(const char *unit, unsigned wait_s);
 /* unit_start_all() starts or restarts several units concurrently. It reports the first failure, and the
@@ -49,30 +49,31 @@ struct unit_order {
         const char *unit;
         bool restart;
 };
-int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
-                   struct error *e);
+[[nodiscard]] int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
+                                 struct error *e);
 /* Masks a unit so that it cannot be started. A running unit keeps running. A unit whose file is in /etc
  * cannot be masked and is disabled instead. Unmasking a unit that is not masked is not an error. */
-int unit_mask(struct unit_bus *b, const char *unit, struct error *e);
-int unit_unmask(struct unit_bus *b, const char *unit, struct error *e);
+[[nodiscard]] int unit_mask(struct unit_bus *b, const char *unit, struct error *e);
+[[nodiscard]] int unit_unmask(struct unit_bus *b, const char *unit, struct error *e);
 /* Adds an IP address to the unit's IPAddressAllow=, effective immediately and until the next boot. */
-int unit_allow_address(struct unit_bus *b, const char *unit, const char *address, struct error *e);
+[[nodiscard]] int unit_allow_address(struct unit_bus *b, const char *unit, const char *address,
+                                     struct error *e);
 /* Sends a signal to all processes of the unit. */
-int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e);
+[[nodiscard]] int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e);
 /* Reads the state: "active", "inactive", "failed", ..., or "not-found" if the unit file does not exist. */
-int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e);
+[[nodiscard]] int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e);
 /* Reads when the unit last became active, in wall-clock microseconds, or 0 if it never did. Comparing this
  * with a file's modification time shows whether the running process can have read that file. */
-int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, struct error *e);
+[[nodiscard]] int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, struct error *e);
 /* Counts how often a service has exited and been restarted automatically by systemd. A manual restart is
  * not counted, and may reset the count to 0. */
-int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e);
+[[nodiscard]] int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e);
 /* Tests whether a job is queued that starts or restarts the unit. Returns false after an error. */
 bool unit_will_start(struct unit_bus *b, const char *unit);
 /* Reads What= of a mount unit. */
 int unit_mount_source(struct unit_bus *b, const char *unit, char *out, size_t size);
 /* Tests whether the unit is enabled. *ret is also false if the unit file does not exist. */
-int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e);
+[[nodiscard]] int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e);
 DEFINE_CLEANUP(struct unit_bus *, unit_bus_free)
 
 #endif

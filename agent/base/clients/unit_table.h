@@ -24,8 +24,9 @@ extern const struct unit_row unit_table[]; /* ends with a NULL name */
 /* Returns the unit with the index i, counted from 0, or NULL past the end. */
 const char *unit_in_sequence(enum unit_sequence s, size_t i);
 /* Starts a unit, unless the operator has disabled it. */
-int unit_start_if_enabled(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+[[nodiscard]] int unit_start_if_enabled(struct unit_bus *b, const char *unit, unsigned timeout_s,
+                                        struct error *e);
 /* Stops the units, or starts the enabled ones, in their order and until one fails. Each gets `timeout_s`. */
-int unit_run_sequence(enum unit_sequence s, unsigned timeout_s, struct error *e);
+[[nodiscard]] int unit_run_sequence(enum unit_sequence s, unsigned timeout_s, struct error *e);
 
 #endif

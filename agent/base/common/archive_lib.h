@@ -58,7 +58,7 @@ struct archive_lib {
 };
 
 /* Loads the library. On failure, *e names the missing package. */
-int archive_lib_load(struct archive_lib *l, struct error *e);
+[[nodiscard]] int archive_lib_load(struct archive_lib *l, struct error *e);
 /* Unloads the library. Free all objects that it created first. */
 void archive_lib_unload(struct archive_lib *l);
 

@@ -9,8 +9,8 @@
  * and both values. Returns the total number of differences, or -EINVAL if a text is not a single valid
  * configuration document. Ignores the order of lists and, in a KubeletConfiguration, fields that are
  * present but unset. */
-int file_differences(const char *runs, size_t n_runs, const char *wanted, size_t n_wanted, char *out,
-                     size_t size);
+[[nodiscard]] int file_differences(const char *runs, size_t n_runs, const char *wanted, size_t n_wanted,
+                                   char *out, size_t size);
 /* Does the same for two kubeadm-flags.env files. Ignores the flags that a kubeadm upgrade leaves behind:
  * the sandbox image, and the runtime's socket where newer versions have no such flag. Also ignores a
  * missing --node-ip, which neither kubeadm nor older releases of triarch set. */

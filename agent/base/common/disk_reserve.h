@@ -7,7 +7,7 @@
 #include "agent/base/common/error.h"
 
 /* Creates or refills the reserves. Returns 0, or a negative errno with *e. */
-int disk_reserve_make(const char *root, struct error *e);
+[[nodiscard]] int disk_reserve_make(const char *root, struct error *e);
 /* Frees a part of each reserve whose file system is full. Call it directly before a write, because the
  * program that has filled the disk may take that part too. */
 void disk_reserve_draw(const char *root);

@@ -48,12 +48,12 @@ struct common {
  * Abbreviated names are rejected. A flag may also be written as --NAME=true or --NAME=false. `command` is
  * the command's name in messages. Returns 0; 1 for --help, in which case only c->args and c->n_args are set;
  * or -EINVAL with *e (EXIT_INPUT) for an unknown option or a missing value. */
-int opt_parse(int argc, char **argv, const char *command, const struct opt *table, struct common *c,
-              struct error *e);
+[[nodiscard]] int opt_parse(int argc, char **argv, const char *command, const struct opt *table,
+                            struct common *c, struct error *e);
 
 /* Rejects the common options in *c that the command `name` does not support. Returns 0, or -EINVAL with *e
  * (EXIT_INPUT). */
-int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e);
+[[nodiscard]] int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e);
 
 /* Tells whether `word`, which follows an OPT_LEVEL option, is its value and not an argument. */
 bool opt_is_level(const char *word);

@@ -8,6 +8,6 @@
  * options (struct common) may lead; any other gives -EINVAL with *e. *ret is a NULL-terminated array of
  * *ret_n strings that are borrowed from argv; the caller frees the array. Without leading options, it is a
  * copy of argv. */
-int opt_front(int argc, char **argv, char ***ret, int *ret_n, struct error *e);
+[[nodiscard]] int opt_front(int argc, char **argv, char ***ret, int *ret_n, struct error *e);
 
 #endif

@@ -6,8 +6,8 @@
 #include <sys/types.h>
 
 /* Reads a file. *ret is malloc'ed, or NULL if the file does not exist. `e` may be NULL. */
-int text_file_read(const char *path, char **ret, struct error *e);
+[[nodiscard]] int text_file_read(const char *path, char **ret, struct error *e);
 /* Replaces a file's content atomically, preserving its owner and mode. A new file gets `mode`. */
-int text_file_replace(const char *path, mode_t mode, const char *text, struct error *e);
+[[nodiscard]] int text_file_replace(const char *path, mode_t mode, const char *text, struct error *e);
 
 #endif

@@ -15,10 +15,11 @@ enum { YAML_MAX_SIZE = 1 << 20, YAML_MAX_NODES = 65536, YAML_MAX_DEPTH = 32 };
 
 /* Parses the text and overwrites *ret, which is empty after an error. `name` identifies the file in
  * messages. An empty document becomes a null scalar. `e` may be NULL. */
-int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *ret, struct error *e);
+[[nodiscard]] int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *ret,
+                              struct error *e);
 /* Rejects a document that has more values than the templates can read (TMPL_MAX_NODES), before the checks
  * that compare each entry of a list with all others. It is only for new input, because an earlier release may
  * have stored a larger one. */
-int ydocs_check_size(const struct ydocs *docs, const char *name, struct error *e);
+[[nodiscard]] int ydocs_check_size(const struct ydocs *docs, const char *name, struct error *e);
 
 #endif

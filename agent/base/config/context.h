@@ -56,12 +56,12 @@ bool phase_ignored(const struct config *c, const char *name);
 /* Finds the group through which the agent reads its keys. With --root, it uses the tree's /etc/group. *ret
  * is (gid_t)-1 if this process lacks the privilege to change a file's group, or if the tree has no such
  * group. */
-int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e);
+[[nodiscard]] int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e);
 /* Takes the flock that admits one init, join or reset at a time. It is held until the descriptor is
  * closed. Returns -EBUSY with *e if the lock is taken. The services also take it briefly, and retry later
  * if it is busy. */
-int phase_lock_try(const char *root, int *ret_fd, struct error *e);
+[[nodiscard]] int phase_lock_try(const char *root, int *ret_fd, struct error *e);
 /* Does the same for an operator's command, but waits for as long as a service may hold the lock. */
-int phase_lock(const char *root, int *ret_fd, struct error *e);
+[[nodiscard]] int phase_lock(const char *root, int *ret_fd, struct error *e);
 
 #endif

@@ -124,8 +124,9 @@ struct config_reader {
 };
 
 /* Works like config_parse(), and also returns the reader's `needs_cluster`. */
-int config_parse_detailed(const char *text, size_t size, const char *name, const struct config_flags *flags,
-                          struct config **ret, bool *ret_needs_cluster, struct error *e);
+[[nodiscard]] int config_parse_detailed(const char *text, size_t size, const char *name,
+                                        const struct config_flags *flags, struct config **ret,
+                                        bool *ret_needs_cluster, struct error *e);
 
 /* Declares the functions behind the ops. value*.c and read.c implement the readers, and emit.c the
  * writers. */
@@ -231,7 +232,7 @@ const struct field *config_find(const struct field *table, const char *path);
 void config_write_fields(struct config_writer *w, const struct field *table, const void *base);
 struct ifaddrs;
 /* Works like config_resolve(), with the given host addresses. */
-int config_resolve_from(struct config *c, const struct ifaddrs *addresses, struct error *e);
+[[nodiscard]] int config_resolve_from(struct config *c, const struct ifaddrs *addresses, struct error *e);
 
 #define BLAME(...) ((const void *const[]){ __VA_ARGS__, NULL })
 

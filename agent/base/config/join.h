@@ -14,9 +14,9 @@ struct config_join {
 #define CONFIG_JOIN_SEPARATOR "\n---\n"
 
 /* Loads the file. Returns 0, or a negative errno with *e filled and *ret zeroed. */
-int config_join_load(const char *file, struct config_join *ret, struct error *e);
-int config_join_parse(const char *text, size_t size, const char *name, struct config_join *ret,
-                      struct error *e);
+[[nodiscard]] int config_join_load(const char *file, struct config_join *ret, struct error *e);
+[[nodiscard]] int config_join_parse(const char *text, size_t size, const char *name, struct config_join *ret,
+                                    struct error *e);
 void config_join_done(struct config_join *j);
 
 #endif

@@ -13,7 +13,7 @@
 int config_migrate_docs(struct ydocs *docs);
 /* Converts a text, and rejects invalid input as config_parse() does. *ret is malloc'ed and may contain
  * secrets. Returns 0, or a negative errno with *e filled. */
-int config_migrate(const char *text, size_t size, const char *name, char **ret, size_t *ret_size,
-                   struct error *e);
+[[nodiscard]] int config_migrate(const char *text, size_t size, const char *name, char **ret,
+                                 size_t *ret_size, struct error *e);
 
 #endif

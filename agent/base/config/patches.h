@@ -16,7 +16,7 @@ struct patches {
 /* Loads all files below `dir`, or none if it is NULL, and reads nothing else. Call patches_done() in every
  * case. Returns 0; -ENOMEM; or -EINVAL with *e (EXIT_INPUT) if `dir` is not a readable directory or a file
  * name has an unknown patch type. */
-int patches_load(const char *dir, struct patches *ret, struct error *e);
+[[nodiscard]] int patches_load(const char *dir, struct patches *ret, struct error *e);
 void patches_done(struct patches *p);
 
 #endif

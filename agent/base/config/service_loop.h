@@ -8,6 +8,6 @@ enum { SERVICE_LOOP_EXIT = -1 };
 /* Serves with one configuration. Returns the pause before the next call in ms, or SERVICE_LOOP_EXIT. */
 typedef int (*service_loop_fn)(struct config *c, void *userdata, struct error *e);
 /* Loads the configuration before each call, and fails only if it cannot. Returns 0 if it has no cluster. */
-int service_loop_run(service_loop_fn attempt, void *userdata, struct error *e);
+[[nodiscard]] int service_loop_run(service_loop_fn attempt, void *userdata, struct error *e);
 
 #endif

@@ -322,11 +322,12 @@ struct config_flags {
 
 /* Parses and validates `file`; if it is NULL, uses only the flags and defaults. Reads nothing but the file
  * and the host name. The caller owns *ret. Returns 0, or -EINVAL with *e filled (EXIT_INPUT). */
-int config_load(const char *file, const struct config_flags *flags, struct config **ret, struct error *e);
+[[nodiscard]] int config_load(const char *file, const struct config_flags *flags, struct config **ret,
+                              struct error *e);
 /* Does the same for a text in memory. `name` identifies the file in messages; if it is "", the text may be
  * empty. */
-int config_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
-                 struct config **ret, struct error *e);
+[[nodiscard]] int config_parse(const char *text, size_t size, const char *name,
+                               const struct config_flags *flags, struct config **ret, struct error *e);
 /* config_taints() returns a node's taints: the configured ones, or else kubeadm's default for a master and
  * none for a worker. A witness gets only its own taint, because the configured ones may be meant to allow
  * pods on the masters. */
@@ -352,20 +353,20 @@ bool config_gate(const struct config *c, const char *name, bool otherwise);
 const char *config_file_name(const char *file);
 /* Reads a configuration file, a pipe or standard input without parsing it. The text may contain secrets.
  * Returns 0, or -EINVAL with *e filled. */
-int config_read_file(const char *file, char **ret, size_t *ret_size, struct error *e);
+[[nodiscard]] int config_read_file(const char *file, char **ret, size_t *ret_size, struct error *e);
 /* Calls `warn` once for each setting that is valid but questionable. */
 void config_warnings(const struct config *c, void (*warn)(void *userdata, const char *text), void *userdata);
 /* Describes how failures affect the VIP if the number of members, including witnesses, is a poor choice.
  * Returns false if there is no warning. 256 bytes are enough for `out`. */
 bool config_size_warning(enum vip_election election, size_t n, size_t witnesses, char *out, size_t size);
 /* Fills interface and advertise_address from this host's interfaces (getifaddrs), unless they are set. */
-int config_resolve(struct config *c, struct error *e);
+[[nodiscard]] int config_resolve(struct config *c, struct error *e);
 /* Resolves the missing interface and node IP of one group from the given host addresses. Also rejects a
  * group that conflicts with an already resolved group on the same interface. */
 struct ifaddrs;
 struct local_addresses;
-int config_resolve_vip(struct config *c, struct vip_config *v, const struct local_addresses *all,
-                       struct error *e);
+[[nodiscard]] int config_resolve_vip(struct config *c, struct vip_config *v,
+                                     const struct local_addresses *all, struct error *e);
 /* Renders the configuration as YAML that config_parse() reads back into the same struct, except for
  * token_ttl_s, which applies to one run. If `shared` is set, as for the copy that join transfers, the
  * node-specific values are omitted: node name, interface, advertise address, priority,

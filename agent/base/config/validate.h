@@ -11,8 +11,8 @@
 
 /* Parses as config_parse() does, and succeeds if the agent or init would accept the text. Calls `warn` if the
  * two disagree. If both reject the text, *e is the error of init. */
-int config_parse_any(const char *text, size_t size, const char *name,
-                     void (*warn)(void *userdata, const char *text), void *userdata, struct config **ret,
-                     struct error *e);
+[[nodiscard]] int config_parse_any(const char *text, size_t size, const char *name,
+                                   void (*warn)(void *userdata, const char *text), void *userdata,
+                                   struct config **ret, struct error *e);
 
 #endif

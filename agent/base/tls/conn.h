@@ -12,11 +12,11 @@ struct tls_conn {
 };
 /* Performs the handshake. Returns -ETIMEDOUT at the deadline, and -ECONNRESET or another errno if the peer
  * disconnected or does not speak TLS. */
-int tls_conn_open(struct tls_conn *c, SSL_CTX *ctx, int fd, bool server, unsigned timeout_ms,
-                  struct error *e);
+[[nodiscard]] int tls_conn_open(struct tls_conn *c, SSL_CTX *ctx, int fd, bool server, unsigned timeout_ms,
+                                struct error *e);
 /* Write or read exactly `size` bytes, for any protocol. They fail like tls_conn_open(). */
-int tls_conn_write(struct tls_conn *c, const void *data, size_t size, struct error *e);
-int tls_conn_read(struct tls_conn *c, void *data, size_t size, struct error *e);
+[[nodiscard]] int tls_conn_write(struct tls_conn *c, const void *data, size_t size, struct error *e);
+[[nodiscard]] int tls_conn_read(struct tls_conn *c, void *data, size_t size, struct error *e);
 /* Shuts the connection down, and waits (within the deadline) until the peer has read what was sent. */
 void tls_conn_close(struct tls_conn *c);
 
@@ -25,8 +25,9 @@ enum { TLS_HEADER = 4, TLS_FRAME_MAX = 256 * 1024 };
 void tls_header_put(uint8_t out[TLS_HEADER], size_t size);
 /* Decodes the size of the message. Returns 0, or -EMSGSIZE if the size is 0 or above TLS_FRAME_MAX. */
 int tls_header_get(const uint8_t in[TLS_HEADER], size_t *ret_size);
-int tls_conn_send(struct tls_conn *c, const void *data, size_t size, struct error *e);
+[[nodiscard]] int tls_conn_send(struct tls_conn *c, const void *data, size_t size, struct error *e);
 /* Receives one frame. Returns -EMSGSIZE, without setting *e, if it is empty or larger than `max`. */
-int tls_conn_recv(struct tls_conn *c, void *data, size_t max, size_t *ret_size, struct error *e);
+[[nodiscard]] int tls_conn_recv(struct tls_conn *c, void *data, size_t max, size_t *ret_size,
+                                struct error *e);
 
 #endif

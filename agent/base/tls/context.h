@@ -19,10 +19,10 @@ struct tls_trust {
         struct error refusal;                 /* set if the client rejects the server */
 };
 /* Creates a client that verifies the server by the pins. `trust` must outlive the context. */
-int tls_context_client(struct tls_trust *trust, SSL_CTX **ret, struct error *e);
+[[nodiscard]] int tls_context_client(struct tls_trust *trust, SSL_CTX **ret, struct error *e);
 /* Creates a server that sends its CA along, and requests no client certificate. */
-int tls_context_server(const char *crt_file, const char *key_file, const char *ca_file, SSL_CTX **ret,
-                       struct error *e);
+[[nodiscard]] int tls_context_server(const char *crt_file, const char *key_file, const char *ca_file,
+                                     SSL_CTX **ret, struct error *e);
 
 /* Returns the first error in OpenSSL's queue, which is the cause, and clears the queue. */
 const char *tls_take_error(void);

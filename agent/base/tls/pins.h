@@ -18,11 +18,11 @@ struct tls_pins {
         size_t n;
 };
 /* Parses "sha256:HEX[,sha256:HEX...]" from the command line. Returns -EINVAL with *e (EXIT_INPUT). */
-int tls_pins_parse(const char *text, struct tls_pins *ret, struct error *e);
+[[nodiscard]] int tls_pins_parse(const char *text, struct tls_pins *ret, struct error *e);
 
 /* Verifies the server's certificate against the pins. Returns 0 and the cluster ID, or -EIO with the
  * reason in *e. */
-int tls_pins_verify(X509 *leaf, STACK_OF(X509) * chain, const struct tls_pins *pins,
-                    char ret_cluster_id[PKI_CLUSTER_ID_SIZE], struct error *e);
+[[nodiscard]] int tls_pins_verify(X509 *leaf, STACK_OF(X509) * chain, const struct tls_pins *pins,
+                                  char ret_cluster_id[PKI_CLUSTER_ID_SIZE], struct error *e);
 
 #endif

@@ -5,7 +5,7 @@
 #include "agent/lifecycle/features/rotation/users.h"
 #include "agent/lifecycle/rollout/core/session.h"
 
-int rotation_status(const struct session *s, bool json, struct error *e);
+[[nodiscard]] int rotation_status(const struct session *s, bool json, struct error *e);
 
 /* Returns a sentence that names the operator's next step in this state. */
 const char *rotation_advice(const struct rotations *now);

@@ -12,7 +12,7 @@ int stdout_divert(bool json);
 void stdout_restore(int *saved);
 
 /* Opens a session and a client on a master that is not a witness. */
-int content_open(struct session *s, struct kube **ret, struct error *e);
+[[nodiscard]] int content_open(struct session *s, struct kube **ret, struct error *e);
 
 /* A node's progress with the list of images. */
 struct image_progress {
@@ -27,8 +27,8 @@ struct image_progresses {
 };
 void image_progresses_done(struct image_progresses *all);
 /* Reads all nodes except witnesses. */
-int image_progresses_read(struct kube *k, const struct image_list *list, struct image_progresses *ret,
-                          struct error *e);
+[[nodiscard]] int image_progresses_read(struct kube *k, const struct image_list *list,
+                                        struct image_progresses *ret, struct error *e);
 /* Returns the state of a node for the operator, and its explanation, which may be "". */
 const char *image_progress_word(const struct image_progress *p, const char **ret_why);
 
@@ -44,13 +44,13 @@ struct image_wait image_wait_begin(const struct image_list *list);
 bool image_wait_continues(struct image_wait *w, const struct image_progresses *all, double seconds);
 /* Waits until each node that is ready has the images, or the time limit expires. Fails if one reports a
  * failure. With `strict`, also fails if one does not take part or does not finish. */
-int content_await_images(const struct session *s, struct kube *k, const struct image_list *list, bool strict,
-                         struct error *e);
+[[nodiscard]] int content_await_images(const struct session *s, struct kube *k, const struct image_list *list,
+                                       bool strict, struct error *e);
 
 /* Stores the new manifests of a change, and distributes the images of its bundle, which may be NULL. */
-int content_before_rollout(const struct session *s, const struct proposal *p,
-                           const struct bundle_source *bundle, struct error *e);
+[[nodiscard]] int content_before_rollout(const struct session *s, const struct proposal *p,
+                                         const struct bundle_source *bundle, struct error *e);
 /* Applies the manifests, after any run in progress. Fails if an object fails. */
-int content_apply_and_wait(struct session *s, enum content_mode mode, struct error *e);
+[[nodiscard]] int content_apply_and_wait(struct session *s, enum content_mode mode, struct error *e);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Reports the progress until the rollout in s->record finishes, halts, or stops because of --hold. Returns
  * 0 if the rollout reached the requested state. Terminating this process does not stop the rollout. */
-int change_follow(struct session *s, struct reporter *r, struct error *e);
+[[nodiscard]] int change_follow(struct session *s, struct reporter *r, struct error *e);
 
 #endif

@@ -27,33 +27,35 @@ struct change_flags {
 // clang-format on
 
 /* Opens a session. Requires root on a master. */
-int change_open(struct session *s, struct error *e);
+[[nodiscard]] int change_open(struct session *s, struct error *e);
 
 /* Makes the change use the bundle for the end of the route, if there is one: see rollout_bundle_offer(). With
  * -o json, the progress goes to standard error. */
-int change_offer_bundle(const struct session *s, const struct change_flags *f, const json_t *goal, bool share,
-                        char ret[ROLLOUT_BUNDLE_REFERENCE], struct error *e);
+[[nodiscard]] int change_offer_bundle(const struct session *s, const struct change_flags *f,
+                                      const json_t *goal, bool share, char ret[ROLLOUT_BUNDLE_REFERENCE],
+                                      struct error *e);
 
 /* Queries the masters and prints a preview of the change. Returns -EPERM and sets *e (EXIT_PREFLIGHT) if
  * an error blocks the change. */
-int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
-                struct error *e);
+[[nodiscard]] int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
+                              struct error *e);
 /* Prints the preview like change_show(), asks the operator for confirmation, records the change in etcd,
  * and follows the rollout to its end. */
-int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f,
+                               struct error *e);
 /* Handles a repeated request for the change in progress: updates its options and follows the rollout. */
-int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
 /* Tests whether a repeated request for the last change has workers left to update. */
 bool change_has_workers_left(const struct session *s, const struct change_flags *f);
 /* Handles such a request. */
-int change_rejoin_workers(struct session *s, const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_rejoin_workers(struct session *s, const struct change_flags *f, struct error *e);
 /* Rolls back the change in progress, and follows the rollback. */
-int change_roll_back(struct session *s, const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_roll_back(struct session *s, const struct change_flags *f, struct error *e);
 /* Handles `undo` during a rollout. It acts like change_roll_back(), except that a rollout started by an
  * earlier `undo` is only followed, unless it has halted. */
-int change_undo(struct session *s, const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_undo(struct session *s, const struct change_flags *f, struct error *e);
 
 /* Asks the operator to continue, unless --yes is set. */
-int change_confirm(const struct change_flags *f, struct error *e);
+[[nodiscard]] int change_confirm(const struct change_flags *f, struct error *e);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Loads the configuration that has the current keys: a master's own, or the last one that a worker received.
  * *ret is NULL outside a cluster. Returns 0, or a negative errno with *e. */
-int bundle_keys_config(const char *root, struct config **ret, struct error *e);
+[[nodiscard]] int bundle_keys_config(const char *root, struct config **ret, struct error *e);
 
 #endif

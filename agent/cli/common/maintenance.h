@@ -6,8 +6,8 @@
 
 /* Loads this master's configuration. Requires root. Returns -ENOENT if the machine does not run
  * Kubernetes. */
-int maintenance_config(struct config **ret, struct error *e);
+[[nodiscard]] int maintenance_config(struct config **ret, struct error *e);
 /* Calls runner_init() and attaches the step callbacks for rollouts. */
-int maintenance_runner(struct runner *r, struct error *e);
+[[nodiscard]] int maintenance_runner(struct runner *r, struct error *e);
 
 #endif

@@ -12,7 +12,8 @@ struct next_version {
 void next_version_done(struct next_version *next);
 
 /* Works like config_parse(). *ret needs next_version_done() in every case. */
-int next_version_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
-                       struct next_version *ret, struct error *e);
+[[nodiscard]] int next_version_parse(const char *text, size_t size, const char *name,
+                                     const struct config_flags *flags, struct next_version *ret,
+                                     struct error *e);
 
 #endif

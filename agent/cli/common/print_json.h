@@ -7,6 +7,6 @@
 
 /* Prints `o` to standard output, indented and followed by a newline. Takes ownership of the reference. `o`
  * may be NULL after a failed allocation, which is an error. Returns 0, or a negative value with *e set. */
-int print_json(json_t *o, struct error *e);
+[[nodiscard]] int print_json(json_t *o, struct error *e);
 
 #endif

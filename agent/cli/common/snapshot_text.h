@@ -29,7 +29,7 @@ void snapshot_save_or_warn(const char *root, const struct config *c);
 void snapshot_print_orphans(const struct snapshot_orphan *v, size_t n, size_t of);
 
 /* Reads the private key from a file that contains the output of `snapshot new-key`. */
-int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);
+[[nodiscard]] int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);
 /* Finds a key in text that was pasted from elsewhere; its checksum identifies it. Returns -ENOENT if the
  * text contains none, and -EINVAL if the key is mistyped. */
 int snapshot_key_find(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]);

@@ -7,10 +7,10 @@
 enum { RETRY_FOLLOW, RETRY_MASTERS, RETRY_ROLLBACK, RETRY_WORKERS };
 /* Returns what `retry` does, or a negative value with *e if there is nothing to retry. During the masters'
  * rollout, `workers_left` means that it waits for workers that have failed. */
-int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct error *e);
+[[nodiscard]] int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct error *e);
 
 enum { UNDO_CONFIG, UNDO_UPGRADE, UNDO_ROTATION };
 /* Returns the command that rolls back the rollout, or a negative value with *e if none does. */
-int cmd_rollout_choose_undo(const struct record *rec, struct error *e);
+[[nodiscard]] int cmd_rollout_choose_undo(const struct record *rec, struct error *e);
 
 #endif

@@ -6,6 +6,6 @@
 #include "agent/base/config/settings.h"
 
 /* Queries the status and prints it to standard output. docs/reference/json.md describes the JSON. */
-int maintenance_status_print(const struct config *c, bool json, struct error *e);
+[[nodiscard]] int maintenance_status_print(const struct config *c, bool json, struct error *e);
 
 #endif

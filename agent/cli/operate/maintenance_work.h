@@ -13,7 +13,7 @@ struct maintenance {
 };
 
 /* Both return the exit status, or a negative value with *e. */
-int maintenance_run(const struct maintenance *m, struct error *e);
-int maintenance_begin(const struct maintenance *m, struct error *e);
+[[nodiscard]] int maintenance_run(const struct maintenance *m, struct error *e);
+[[nodiscard]] int maintenance_begin(const struct maintenance *m, struct error *e);
 
 #endif

@@ -7,7 +7,7 @@
 /* Names the losses, and asks once about them and the local volumes that the caller has named. A local volume
  * is not lost, so for it alone, it asks only in the foreground of a terminal, and if no stream is redirected.
  * Returns the operator's malloc'ed consent, or a negative errno with *e. Prints only to standard error. */
-int removal_prompt(const struct losses *l, const char *node, bool has_claims, bool yes, char **ret_consent,
-                   struct error *e);
+[[nodiscard]] int removal_prompt(const struct losses *l, const char *node, bool has_claims, bool yes,
+                                 char **ret_consent, struct error *e);
 
 #endif

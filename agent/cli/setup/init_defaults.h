@@ -10,7 +10,7 @@
 enum init_target init_target_find(const struct init_input *in);
 
 /* Sets in->target, and adds the defaults to in->config. Returns 0, or a negative errno with *e. */
-int init_defaults_apply(struct init_input *in, struct error *e);
+[[nodiscard]] int init_defaults_apply(struct init_input *in, struct error *e);
 /* Prints which protections the cluster gets, and why one is off. A repeated init prints nothing. */
 void init_defaults_print(const struct init_input *in);
 

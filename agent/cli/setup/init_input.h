@@ -45,14 +45,14 @@ struct init_input {
 
 /* Parses the text as config_parse() does, and adds the defaults that the bundle, the installed kubelet and an
  * earlier init determine. */
-int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
-                     const struct config_flags *flags, struct error *e);
+[[nodiscard]] int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
+                                   const struct config_flags *flags, struct error *e);
 /* Finds the interface and the node IP on this machine. The node IP of an earlier init stays. */
-int init_input_resolve(struct init_input *in, struct error *e);
+[[nodiscard]] int init_input_resolve(struct init_input *in, struct error *e);
 /* Reads the shared files and the manifests, and applies the defaults of a new cluster. */
-int init_input_import(struct init_input *in, struct error *e);
+[[nodiscard]] int init_input_import(struct init_input *in, struct error *e);
 /* Renders and checks the files that init would write. Returns -E2BIG if the configuration is too large. */
-int init_input_check(struct init_input *in, struct error *e);
+[[nodiscard]] int init_input_check(struct init_input *in, struct error *e);
 
 void init_input_done(struct init_input *in);
 

@@ -5,6 +5,6 @@
 #include "agent/base/common/error.h"
 
 /* Parses the value of --ttl into seconds. NULL selects the default. */
-int token_parse_ttl(const char *text, unsigned *ret, struct error *e);
+[[nodiscard]] int token_parse_ttl(const char *text, unsigned *ret, struct error *e);
 
 #endif

@@ -33,11 +33,12 @@ void status_unknown_text(FILE *f, const struct facts *all, const struct status_v
 
 /* worker.c */
 /* Prints the whole status of a worker. Sets *ret_state only if it has a verdict. */
-int status_worker_show(bool json, bool address_changed, enum status_check *ret_state, struct error *e);
+[[nodiscard]] int status_worker_show(bool json, bool address_changed, enum status_check *ret_state,
+                                     struct error *e);
 
 /* clock_step.c */
 /* Prints the step that corrects this machine's clock. Fails if the clock is not known to be wrong. */
-int status_clock_step(const char *socket_path, struct error *e);
+[[nodiscard]] int status_clock_step(const char *socket_path, struct error *e);
 
 /* json.c */
 const char *status_check_word(enum status_check state);

@@ -143,7 +143,8 @@ enum status_strings {
 };
 /* Reads what agent_status() returned. Fails only for lack of memory. *ret needs status_report_done() in every
  * case. */
-int status_report_read(json_t *o, enum status_strings strings, struct status_report *ret, struct error *e);
+[[nodiscard]] int status_report_read(json_t *o, enum status_strings strings, struct status_report *ret,
+                                     struct error *e);
 void status_report_done(struct status_report *r);
 /* Reads the result of etcd_space_json(), and borrows its name. */
 struct status_space status_space_read(const json_t *o);

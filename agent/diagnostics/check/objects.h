@@ -23,14 +23,15 @@ struct check_pod_name {
 
 struct check_pod_name check_pod_name(const struct check_survey *s, size_t node, enum check_role role);
 /* Creates the Job that owns all other objects, the ServiceAccount, the Service and the NetworkPolicy. */
-int check_objects_create(struct check_objects *o, const char *image, struct error *e);
+[[nodiscard]] int check_objects_create(struct check_objects *o, const char *image, struct error *e);
 /* Creates a pod for its planned probes. A rejection becomes the pod's state, and is not an error. */
-int check_objects_add_pod(struct check_objects *o, size_t node, enum check_role role, struct error *e);
+[[nodiscard]] int check_objects_add_pod(struct check_objects *o, size_t node, enum check_role role,
+                                        struct error *e);
 /* Updates the states of all pods. */
-int check_objects_refresh(struct check_objects *o, struct error *e);
+[[nodiscard]] int check_objects_refresh(struct check_objects *o, struct error *e);
 /* Sets a pending pod's reason from its events, the only place where a network plugin's error appears. */
 void check_objects_explain(struct check_objects *o, size_t node, enum check_role role);
 /* Deletes everything that may have been created. */
-int check_objects_delete(struct check_objects *o, struct error *e);
+[[nodiscard]] int check_objects_delete(struct check_objects *o, struct error *e);
 
 #endif

@@ -70,7 +70,7 @@ extern const char *const check_kind_names[CHECK_KINDS];
 /* Runs the probes in parallel, and fills their readings. An unknown kind stays untested. */
 void check_probes_run(struct check_probe *v, size_t n);
 /* Accepts connections on CHECK_PORT. Returns only after an error. */
-int check_serve(struct error *e);
+[[nodiscard]] int check_serve(struct error *e);
 
 /* Returns the termination message, malloc'ed, or NULL. Pure. */
 char *check_readings_format(const struct check_probe *v, size_t n);

@@ -17,6 +17,6 @@ struct check_options {
 /* Fills a zeroed survey whose `config` is set. The cluster's faults are in the survey and are not errors,
  * unless the API server or an admission webhook fails. Returns -EINTR after *stop was set. A failed deletion
  * prints a warning. */
-int check_run(struct check_survey *s, const struct check_options *options, struct error *e);
+[[nodiscard]] int check_run(struct check_survey *s, const struct check_options *options, struct error *e);
 
 #endif

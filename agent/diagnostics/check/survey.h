@@ -85,8 +85,8 @@ struct check_survey { /* too large for the stack */
 
 /* Chooses all masters and some workers from an array of Nodes: those in `names` ("a,b"), or if it is NULL,
  * a sample that depends on the seed. Returns -EINVAL for an unknown name or too many names. */
-int check_choose_nodes(struct check_survey *s, const json_t *nodes, const char *names, unsigned seed,
-                       struct error *e);
+[[nodiscard]] int check_choose_nodes(struct check_survey *s, const json_t *nodes, const char *names,
+                                     unsigned seed, struct error *e);
 /* Takes each master's address from the control plane's mirror pods, because it may not be the kubelet's. */
 void check_read_mirror_pods(struct check_survey *s, const json_t *pods);
 /* Sets s->policies from an array of NetworkPolicies. */

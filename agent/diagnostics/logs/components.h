@@ -28,7 +28,7 @@ const struct log_component *log_component_find(const char *name);
 /* Adds the comma-separated components in `text` to *set. Case, ".service" and the prefixes "kube-" and
  * "triarch-" are optional, and "triarch" stands for all of triarch's units. Returns -EINVAL with *e
  * (EXIT_INPUT) for an unknown name. */
-int log_components_parse(const char *text, uint64_t *set, struct error *e);
+[[nodiscard]] int log_components_parse(const char *text, uint64_t *set, struct error *e);
 /* Tells whether the set selects the component. The empty set selects the default components. */
 bool log_components_have(uint64_t set, const struct log_component *c);
 

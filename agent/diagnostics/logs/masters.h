@@ -26,8 +26,8 @@ struct log_masters {
  * names or IP addresses. An address need not be in any list. An invalid configuration is no obstacle, and a
  * list that may be incomplete gets a note, unless `notes` is NULL. Returns -EINVAL with *e (EXIT_INPUT) for
  * an unknown name. */
-int log_masters_find(const char *root, const char *config_file, const char *nodes, struct log_masters *ret,
-                     struct log_notes *notes, struct error *e);
+[[nodiscard]] int log_masters_find(const char *root, const char *config_file, const char *nodes,
+                                   struct log_masters *ret, struct log_notes *notes, struct error *e);
 /* Gets certificatesDir, or its default if the configuration cannot be read. */
 void log_cert_dir(const char *root, const char *config_file, char out[PATH_MAX]);
 

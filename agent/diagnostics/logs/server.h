@@ -12,6 +12,6 @@ typedef int (*log_report_fn)(const char *root, unsigned lines, FILE *out, struct
 
 /* Serves the connected socket `fd`, and prints a line about the request. Returns 0, or a negative errno with
  * *e. The caller must ignore SIGPIPE. */
-int log_serve(const char *root, int fd, log_report_fn report, struct error *e);
+[[nodiscard]] int log_serve(const char *root, int fd, log_report_fn report, struct error *e);
 
 #endif

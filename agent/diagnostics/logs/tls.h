@@ -16,7 +16,7 @@
 #include "agent/diagnostics/logs/wire.h"
 
 /* Creates the context for either side. `cert_dir` is certificatesDir, below `root`. */
-int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct error *e);
+[[nodiscard]] int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct error *e);
 /* Returns why the client at the address `peer` may not read the logs, or NULL. Its certificate must be a
  * current master's, if those are known, and may be expired only if the server's own has expired too. */
 const char *log_tls_refusal(const SSL *ssl, const char *peer, const struct log_masters *masters);
@@ -28,7 +28,7 @@ struct log_conn {
         size_t allocated;
 };
 /* Receives one frame of at most `max` bytes, which is valid until the next call. */
-int log_conn_recv(struct log_conn *c, size_t max, struct log_frame *ret, struct error *e);
+[[nodiscard]] int log_conn_recv(struct log_conn *c, size_t max, struct log_frame *ret, struct error *e);
 /* Returns a buffered stream that writes to the connection, or NULL. Closing it leaves the connection open. */
 FILE *log_conn_stream(struct log_conn *c);
 

@@ -17,8 +17,8 @@
 /* Sets q->since_ns and q->until_ns. Without `since` (NULL), the window begins ten minutes before `until` or
  * now. Without `until`, it has no end. Returns -EINVAL with *e (EXIT_INPUT) for an invalid time or an empty
  * window. */
-int log_window_parse(const char *since, const char *until, int64_t now_ns, struct log_query *q,
-                     struct error *e);
+[[nodiscard]] int log_window_parse(const char *since, const char *until, int64_t now_ns, struct log_query *q,
+                                   struct error *e);
 /* Tells whether the text is a duration such as "5M", which means minutes here but months in journalctl. */
 bool log_window_may_be_months(const char *text);
 

@@ -24,15 +24,17 @@ struct report_writer {
 
 /* Collects all items. An item that cannot be collected gets a line in errors.txt. Fails only if `put` fails.
  */
-int report_collect(struct report_writer *w, struct error *e);
+[[nodiscard]] int report_collect(struct report_writer *w, struct error *e);
 
 /* Scrubs one item and stores it. Used by the collectors. */
-int report_add(struct report_writer *w, const char *name, const char *text, size_t size, struct error *e);
+[[nodiscard]] int report_add(struct report_writer *w, const char *name, const char *text, size_t size,
+                             struct error *e);
 /* Stores an item that the collector has scrubbed itself. */
-int report_put(struct report_writer *w, const char *name, const char *clean, size_t size, struct error *e);
+[[nodiscard]] int report_put(struct report_writer *w, const char *name, const char *clean, size_t size,
+                             struct error *e);
 void report_missing(struct report_writer *w, const char *name, const char *fmt, ...) PRINTF_LIKE(3, 4);
-int report_journal(struct report_writer *w, struct error *e);
-int report_pods(struct report_writer *w, struct error *e);
-int report_network(struct report_writer *w, struct error *e);
+[[nodiscard]] int report_journal(struct report_writer *w, struct error *e);
+[[nodiscard]] int report_pods(struct report_writer *w, struct error *e);
+[[nodiscard]] int report_network(struct report_writer *w, struct error *e);
 
 #endif

@@ -8,12 +8,12 @@
 #include "agent/diagnostics/report/collect.h"
 
 /* Adds this machine's items to the top of the archive, and counts them in *w. */
-int report_this_machine(struct report_writer *w, struct archive_file *archive, struct error *e);
+[[nodiscard]] int report_this_machine(struct report_writer *w, struct archive_file *archive, struct error *e);
 /* Adds a directory for each master in `m`, and counts all items in *w. A master that is missing gets a note.
  * All notes are also in errors.txt. The caller must ignore SIGPIPE. */
-int report_masters(struct report_writer *w, const struct log_masters *m, struct archive_file *archive,
-                   struct log_notes *notes, struct error *e);
+[[nodiscard]] int report_masters(struct report_writer *w, const struct log_masters *m,
+                                 struct archive_file *archive, struct log_notes *notes, struct error *e);
 /* The log server's log_report_fn. */
-int report_send(const char *root, unsigned lines, FILE *out, struct error *e);
+[[nodiscard]] int report_send(const char *root, unsigned lines, FILE *out, struct error *e);
 
 #endif

@@ -152,7 +152,7 @@ struct agent {
 };
 
 /* pages.c */
-int agent_pages_open(struct agent *a, struct error *e);
+[[nodiscard]] int agent_pages_open(struct agent *a, struct error *e);
 void agent_pages_close(struct agent *a);
 /* Calls fn with the current report. Does nothing if out of memory. */
 void agent_with_report(struct agent *a, void (*fn)(struct agent *a, const struct report *r));
@@ -241,7 +241,7 @@ void agent_move_done(struct agent *a);
 
 /* health.c: derives the health status from the checks and passes it to the routers */
 int agent_health_init(struct agent *a);
-int agent_probes_open(struct agent *a, struct error *e);
+[[nodiscard]] int agent_probes_open(struct agent *a, struct error *e);
 void agent_probes_close(struct agent *a);
 void agent_health_tell(struct agent_group *g); /* passes the health status to its router */
 /* Updates the link check (links.h). */
@@ -279,10 +279,10 @@ int agent_groups_init(struct agent *a);
 /* The steps that start a group (bringup.h). The first one also has the worker read the group's files. A group
  * that must wait has the reason in `problem`, and the later steps skip it. Each returns a negative errno
  * only for a permanent failure. */
-int agent_group_resolve(struct agent_group *g, const struct ifaddrs *interfaces,
-                        const struct local_addresses *addresses, struct error *e);
-int agent_group_create(struct agent_group *g, struct error *e);
-int agent_group_start(struct agent_group *g, struct error *e);
+[[nodiscard]] int agent_group_resolve(struct agent_group *g, const struct ifaddrs *interfaces,
+                                      const struct local_addresses *addresses, struct error *e);
+[[nodiscard]] int agent_group_create(struct agent_group *g, struct error *e);
+[[nodiscard]] int agent_group_start(struct agent_group *g, struct error *e);
 void agent_groups_stop(struct agent *a);
 void agent_groups_done(struct agent *a);
 
@@ -295,9 +295,9 @@ struct vrrp_ip_text agent_group_name(const struct agent_group *g);
 /* Get the transport of the group's interface in two steps (bringup.h). For the first group, the first step
  * has the worker read the member list, and the second creates the transport. Both return 0, 1 with *e if it
  * cannot start yet, or a negative errno with *e for a permanent failure. */
-int agent_transport_prepare(struct agent *a, const struct vip_config *v, struct error *e);
-int agent_transport_open(struct agent *a, const struct vip_config *v, struct agent_transport **ret,
-                         struct error *e);
+[[nodiscard]] int agent_transport_prepare(struct agent *a, const struct vip_config *v, struct error *e);
+[[nodiscard]] int agent_transport_open(struct agent *a, const struct vip_config *v,
+                                       struct agent_transport **ret, struct error *e);
 /* Writes the list to disk in the worker, then passes it to all its users. Returns 0, or -EAGAIN if the
  * worker is busy. */
 int agent_transport_store(struct agent_transport *t, const struct vrrp_list *list);
@@ -306,7 +306,7 @@ void agent_transports_done(struct agent *a);
 
 /* members.c: the sources of the member list */
 /* Reads the existing files at startup, before the loop runs. Returns 0, or a negative errno with *e. */
-int agent_members_init(struct agent *a, struct error *e);
+[[nodiscard]] int agent_members_init(struct agent *a, struct error *e);
 void agent_members_done(struct agent *a);
 /* Has the worker determine the initial member list and this node's ID, as a job of bringup.h. Returns 0 or a
  * negative errno. */

@@ -19,7 +19,8 @@ json_t *dns_surge_pod(const struct dns_pods *pods, const struct dns_plan *plan, 
 
 /* Performs one step of a plan. Returns 1 if it changed the cluster, else 0. In both cases e->message
  * describes the step for the operator. */
-int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e);
+[[nodiscard]] int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan,
+                              struct error *e);
 
 /* Marks drained pods as not ready while they still answer. kube-proxy keeps the UDP conntrack entries of a
  * terminating pod for as long as it is ready, and the kubelet changes that only after the pod has exited. A
@@ -28,7 +29,7 @@ void dns_withdraw_drained(struct kube *k, const struct dns_pods *pods);
 
 /* Performs the next step that moves CoreDNS off a node, and returns its enum dns_action. The evacuation is
  * finished when that is DNS_DONE or DNS_STAYS. e->message describes every action except DNS_DONE. */
-int dns_evacuate_step(struct kube *k, const char *node, struct error *e);
+[[nodiscard]] int dns_evacuate_step(struct kube *k, const char *node, struct error *e);
 
 /* Moves CoreDNS off a node that is about to leave the cluster, and cordons the node if a pod has to move.
  * Uses admin.conf, and blocks for DNS_EVACUATE_S at most. Prints its progress after `prefix`. A failure is

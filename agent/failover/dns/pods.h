@@ -39,7 +39,7 @@ bool dns_pod_parse(const json_t *object, struct dns_pod *ret);
 /* Replaces *p with the CoreDNS pods of an array, and keeps a reference to the array. 0 or -ENOMEM. */
 int dns_pods_parse(json_t *objects, struct dns_pods *p);
 /* Replaces *p with the pods in the API server's cache. Errors as in kube.h; *p is then unchanged. */
-int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e);
+[[nodiscard]] int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e);
 
 struct dns_node {
         const char *name;
@@ -50,8 +50,8 @@ struct dns_node {
 struct dns_node dns_node_parse(const json_t *object);
 /* Lists the Node `name`, or all if that is NULL, reduced to what the plans for these pods need. Errors as in
  * kube.h. */
-int dns_nodes_load(struct kube *k, const struct dns_pods *pods, const char *name, json_t **ret,
-                   struct error *e);
+[[nodiscard]] int dns_nodes_load(struct kube *k, const struct dns_pods *pods, const char *name, json_t **ret,
+                                 struct error *e);
 /* Checks readiness, cordon, nodeSelector and taints. The scheduler has further rules, which it applies to the
  * surge pod. */
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod);

@@ -18,6 +18,7 @@ struct dns_spreader {
 
 /* Reloads the pods, and performs one step of a move if necessary. Returns true if e->message describes a
  * step or its failure. */
-bool dns_spread(struct dns_spreader *s, struct kube *k, const struct config *c, struct error *e);
+[[nodiscard]] bool dns_spread(struct dns_spreader *s, struct kube *k, const struct config *c,
+                              struct error *e);
 
 #endif

@@ -9,7 +9,8 @@
 
 struct component_probe;
 /* Copies what it needs from the resolved configuration of a master. */
-int component_probe_start(const struct config *c, struct component_probe **ret, struct error *e);
+[[nodiscard]] int component_probe_start(const struct config *c, struct component_probe **ret,
+                                        struct error *e);
 void component_probe_stop(struct component_probe *p); /* waits for the current round; accepts NULL */
 DEFINE_CLEANUP(struct component_probe *, component_probe_stop)
 

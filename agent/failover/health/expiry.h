@@ -29,9 +29,9 @@ struct expiry {
 /* Writes the file below p->root, with every existing certificate that pki_leaf_at() finds. An unreadable
  * certificate does not exclude the others. p->now is the current time. Returns 0, or a negative errno with
  * *e. `e` may be NULL. */
-int expiry_write(const struct pki_params *p, struct error *e);
+[[nodiscard]] int expiry_write(const struct pki_params *p, struct error *e);
 /* Does the same with another file below p->root. */
-int expiry_write_to(const struct pki_params *p, const char *file, struct error *e);
+[[nodiscard]] int expiry_write_to(const struct pki_params *p, const char *file, struct error *e);
 
 /* Reads the file into *ret; ret->n is 0 after an error. Returns 0, -ENOENT if the file has not been
  * written since boot, -EBADMSG if it is malformed, -EPROTO if its format is from a newer release, or

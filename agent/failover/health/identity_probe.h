@@ -7,7 +7,7 @@
 /* Starts a thread that repeats the check, so that no other work delays it. The thread also starts
  * triarch-etcd-guard.service while etcd's manifest needs it. libcurl must be initialized. */
 struct identity_probe;
-int identity_probe_start(struct identity_probe **ret, struct error *e);
+[[nodiscard]] int identity_probe_start(struct identity_probe **ret, struct error *e);
 /* Waits for the current round, and frees the probe. Accepts NULL. */
 void identity_probe_stop(struct identity_probe *p);
 DEFINE_CLEANUP(struct identity_probe *, identity_probe_stop)

@@ -15,18 +15,19 @@ extern const struct kube_ref loss_notice_ref;                     /* see notice.
 
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */
-int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
+[[nodiscard]] int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token,
+                                       struct error *e);
 /* Creates the objects of this access that are missing. */
-int loss_account_restore(struct kube *admin, enum loss_access access, struct error *e);
+[[nodiscard]] int loss_account_restore(struct kube *admin, enum loss_access access, struct error *e);
 /* Returns the objects of the widest access and of the probe, as an array. */
-int loss_objects(json_t **ret, struct error *e);
+[[nodiscard]] int loss_objects(json_t **ret, struct error *e);
 /* Creates READS_LEASE (health/reads.h), and lets the agents read it without queuing. It is separate from the
  * account, because a failover must work even if an admission policy rejects these objects. */
-int loss_probe_prepare(struct kube *admin, struct error *e);
+[[nodiscard]] int loss_probe_prepare(struct kube *admin, struct error *e);
 /* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. */
-int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e);
+[[nodiscard]] int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e);
 /* Reads that note with a kubelet's credentials. Sends a request only if `workers_map` is NULL or has no note.
  */
-int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e);
+[[nodiscard]] int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e);
 
 #endif

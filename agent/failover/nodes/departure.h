@@ -17,9 +17,9 @@ struct departure {
 };
 /* Reads the Node. Returns -ESTALE if it was not reported from this boot, because a clone or a replaced
  * machine has the credentials of a running node. */
-int departure_prepare(struct kube *k, const char *node, const char *boot_id, struct departure *ret,
-                      struct error *e);
+[[nodiscard]] int departure_prepare(struct kube *k, const char *node, const char *boot_id,
+                                    struct departure *ret, struct error *e);
 /* Writes the announcement, and the Lease if there is none. The kubelet must have stopped. */
-int departure_announce(struct kube *k, const struct departure *d, struct error *e);
+[[nodiscard]] int departure_announce(struct kube *k, const struct departure *d, struct error *e);
 
 #endif

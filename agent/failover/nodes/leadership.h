@@ -8,7 +8,7 @@
 struct leadership;
 /* Starts the thread, which copies what it needs from `c`. Does nothing with an external etcd. Call
  * curl_global_init() first. Returns 0, or a negative errno with *e. */
-int leadership_start(const struct config *c, struct leadership **ret, struct error *e);
+[[nodiscard]] int leadership_start(const struct config *c, struct leadership **ret, struct error *e);
 /* Follows a change of etcd's election timeout. Accepts NULL. */
 void leadership_configure(struct leadership *l, const struct config *c);
 /* Waits for the thread to end, which takes seconds during a transfer. Accepts NULL. */

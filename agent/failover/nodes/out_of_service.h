@@ -23,9 +23,9 @@ void out_of_service_warn(const char *name, FILE *to);
 
 /* Probes all addresses of the node, and changes nothing. Returns 0 if none answers, 1 if the Node already has
  * the taint, or a negative errno with *e. */
-int out_of_service_check(struct kube *k, const char *name, struct error *e);
+[[nodiscard]] int out_of_service_check(struct kube *k, const char *name, struct error *e);
 /* Keeps probing until the kubelet has missed a renewal of its Lease, and then sets the taint. Returns 0, or a
  * negative errno with *e. */
-int out_of_service_set(struct kube *k, const char *name, const char *own_node, struct error *e);
+[[nodiscard]] int out_of_service_set(struct kube *k, const char *name, const char *own_node, struct error *e);
 
 #endif

@@ -8,6 +8,6 @@
 
 /* Runs until the process is killed. Returns 0 without a cluster, and a negative errno with *e if the
  * configuration cannot be read. */
-int loss_service_run(dns_lock_holder_fn lock_holder, struct error *e);
+[[nodiscard]] int loss_service_run(dns_lock_holder_fn lock_holder, struct error *e);
 
 #endif

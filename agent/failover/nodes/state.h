@@ -67,7 +67,7 @@ json_t *loss_state_json(const struct loss_state *s);
 int loss_state_read(const json_t *o, struct loss_state *ret);
 
 /* Publishes the state atomically. */
-int loss_state_store(const struct loss_state *s, struct error *e);
+[[nodiscard]] int loss_state_store(const struct loss_state *s, struct error *e);
 /* Reads the published state. Returns 0, -ESTALE if it is no longer refreshed, or another negative errno. */
 int loss_state_load(struct loss_state *ret);
 

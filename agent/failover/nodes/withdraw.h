@@ -26,23 +26,24 @@ struct withdrawal {
 };
 /* Also marks the pods that are in no Service, once the loss is confirmed. Leaves the rest of a large amount
  * of work to the next call, and returns -EBUSY then. */
-int withdraw_node(struct withdrawal *w, const struct cache *c, struct error *e);
+[[nodiscard]] int withdraw_node(struct withdrawal *w, const struct cache *c, struct error *e);
 
 /* Takes only the API server at `ip` out of the `kubernetes` Service, unless the one at `survivor` is not in
  * it. Uses the first three fields of `w`. A server that can write adds itself again every 10 s, so call this
  * in each round. */
 enum api_endpoint { API_ENDPOINT_KEPT, API_ENDPOINT_ABSENT, API_ENDPOINT_WITHDRAWN };
-int withdraw_api_server(const struct withdrawal *w, const struct cache *c, const struct vrrp_ip *ip,
-                        const struct vrrp_ip *survivor, enum api_endpoint *ret, struct error *e);
+[[nodiscard]] int withdraw_api_server(const struct withdrawal *w, const struct cache *c,
+                                      const struct vrrp_ip *ip, const struct vrrp_ip *survivor,
+                                      enum api_endpoint *ret, struct error *e);
 
 /* Marks the pods that were kept as the last endpoints. Kubernetes would do that after its grace period, but
  * only on a Node whose Ready condition it has changed itself. */
-int withdraw_remaining(struct kube *k, const char *node, struct error *e);
+[[nodiscard]] int withdraw_remaining(struct kube *k, const char *node, struct error *e);
 
 struct readiness {
         const char *status, *reason, *message; /* NULL removes the field */
 };
 /* Sets the Ready condition of a pod, unless the pod has changed since it was read. */
-int pod_set_readiness(struct kube *k, const json_t *pod, struct readiness to, struct error *e);
+[[nodiscard]] int pod_set_readiness(struct kube *k, const json_t *pod, struct readiness to, struct error *e);
 
 #endif

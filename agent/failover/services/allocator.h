@@ -23,6 +23,6 @@ enum { ALLOCATOR_CALL_MS = 5000, ALLOCATOR_RETRY_MS = 1000 };
 
 /* Drops root's privileges, and runs for ALLOCATOR_RUN_S. Returns 0 then, or earlier a negative errno with *e
  * if the supervisor must renew the token or the objects. It waits for an API server that is down. */
-int allocator_run(struct error *e);
+[[nodiscard]] int allocator_run(struct error *e);
 
 #endif

@@ -22,7 +22,7 @@ void pool_check_machine(const struct pool_findings *findings);
 void pool_check_vips(const struct config *from, const struct config *to,
                      const struct pool_findings *findings);
 /* Checks the change against the cluster's Nodes and Services. Errors are as in agent/base/clients/kube.h. */
-int pool_check_cluster(struct kube *k, const struct pool *from, const struct pool *to,
-                       const struct pool_findings *findings, struct error *e);
+[[nodiscard]] int pool_check_cluster(struct kube *k, const struct pool *from, const struct pool *to,
+                                     const struct pool_findings *findings, struct error *e);
 
 #endif

@@ -11,10 +11,10 @@
 #include "agent/base/config/settings.h"
 
 /* Renders them as an array. Pure. */
-int service_objects(const struct config *c, json_t **ret, struct error *e);
+[[nodiscard]] int service_objects(const struct config *c, json_t **ret, struct error *e);
 /* Creates or updates the objects. Existing claims are kept. */
-int service_objects_apply(struct kube *k, const struct config *c, struct error *e);
-int service_objects_delete(struct kube *k, const struct config *c, struct error *e);
+[[nodiscard]] int service_objects_apply(struct kube *k, const struct config *c, struct error *e);
+[[nodiscard]] int service_objects_delete(struct kube *k, const struct config *c, struct error *e);
 
 /* Writes alternatives for a regular expression that match the address in every spelling that the API server
  * accepts, if case is ignored: with leading zeros, IPv4-mapped, and with any "::". Pure. */

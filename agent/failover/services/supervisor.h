@@ -10,6 +10,6 @@
 
 /* Runs until the process is killed. Returns 0 on a witness and without a pool, after deleting what an earlier
  * pool has left. Returns a negative errno with *e if the configuration cannot be read. */
-int supervisor_run(struct error *e);
+[[nodiscard]] int supervisor_run(struct error *e);
 
 #endif

@@ -20,7 +20,7 @@ enum { DRILL_FRESH_MS = 1000 }; /* by default, members report ten times within t
 /* Plans a drill from the report of status/report.h, for the group with this virtualRouterID (0: the only
  * group). If `etcd` is NULL, etcd is not checked. Returns -EPERM with *e (EXIT_PREFLIGHT), which lists
  * every health problem that blocks the drill, or -EINVAL (EXIT_INPUT) if there is no such group. */
-int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned vrid, struct drill_plan *ret,
-               struct error *e);
+[[nodiscard]] int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned vrid,
+                             struct drill_plan *ret, struct error *e);
 
 #endif

@@ -11,9 +11,9 @@
 #define FINISH_VRRP_CONFIG TRIARCH_STATE_DIR "/adopt-vrrp.yaml"
 
 /* finish.c: runs the command. If a master is not ready, returns an error with EXIT_PREFLIGHT. */
-int finish_run(bool dry_run, struct error *e);
+[[nodiscard]] int finish_run(bool dry_run, struct error *e);
 /* finish_service.c: runs the service until the record no longer exists. */
-int finish_serve(struct error *e);
+[[nodiscard]] int finish_serve(struct error *e);
 
 /* finish_node.c: the actions on this master. Each may be repeated after an interruption. */
 
@@ -21,26 +21,26 @@ int finish_serve(struct error *e);
  * virtual router ID and the settings that do not belong to the election. Pure; may return -ENOMEM. */
 int finish_convert(struct config *c, bool standby);
 /* Checks that this master can switch. *ret_owner says whether it holds the control plane's VIP. */
-int finish_node_check(const struct config *c, bool *ret_owner, struct error *e);
+[[nodiscard]] int finish_node_check(const struct config *c, bool *ret_owner, struct error *e);
 /* Stores the member list, and publishes the public key for which the VIP key will be encrypted. */
-int finish_node_list(struct reconcile *x, const struct vrrp_list *list, struct error *e);
+[[nodiscard]] int finish_node_list(struct reconcile *x, const struct vrrp_list *list, struct error *e);
 /* Fetches the VIP key from etcd, or creates and publishes it. Returns 1 if this master has the key. */
-int finish_node_key(struct reconcile *x, bool create, struct error *e);
+[[nodiscard]] int finish_node_key(struct reconcile *x, bool create, struct error *e);
 /* Saves the configuration for a rollback, unless `c` is already the one for the lease. */
-int finish_node_save(const struct config *c, struct error *e);
+[[nodiscard]] int finish_node_save(const struct config *c, struct error *e);
 /* Writes the configuration for the lease. */
-int finish_node_configure(const struct config *c, bool standby, struct error *e);
+[[nodiscard]] int finish_node_configure(const struct config *c, bool standby, struct error *e);
 /* Makes an agent that runs VRRP release its VIPs. Returns true if it is known to have done so, or if it
  * already runs the lease. */
 bool finish_node_release(const struct config *c);
 /* Restarts the agent unless it already runs the wanted protocol, and waits until its groups are running. */
-int finish_node_restart(const struct config *c, bool lease, struct error *e);
+[[nodiscard]] int finish_node_restart(const struct config *c, bool lease, struct error *e);
 /* Starts triarch-reconcile.service, without which no master can be removed from the member list. */
-int finish_node_start_reconcile(struct error *e);
+[[nodiscard]] int finish_node_start_reconcile(struct error *e);
 /* Ends the standby, starts the lease's services, updates the generations in etcd, and removes VRRP's
  * passwords. */
-int finish_node_resume(struct reconcile *x, struct error *e);
+[[nodiscard]] int finish_node_resume(struct reconcile *x, struct error *e);
 /* Returns to VRRP, and removes the member list and the VIP key. */
-int finish_node_roll_back(const struct config *c, struct error *e);
+[[nodiscard]] int finish_node_roll_back(const struct config *c, struct error *e);
 
 #endif

@@ -13,8 +13,8 @@ struct finish_probe {
 
 /* Sends one datagram to each member, and reads those that have arrived. `token` identifies the attempt.
  * Does not block. Fails only if the port cannot be opened at the address of member `self`. */
-int finish_probe_exchange(struct finish_probe *p, const struct vrrp_list *list, size_t self, uint16_t port,
-                          int64_t token, struct error *e);
+[[nodiscard]] int finish_probe_exchange(struct finish_probe *p, const struct vrrp_list *list, size_t self,
+                                        uint16_t port, int64_t token, struct error *e);
 /* Closes the socket, so that the agent can open the port, and resets *p. */
 void finish_probe_done(struct finish_probe *p);
 

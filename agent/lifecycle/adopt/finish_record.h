@@ -73,9 +73,10 @@ int finish_record_parse(const char *text, size_t size, struct finish_record *ret
 char *finish_record_render(const struct finish_record *f);
 
 /* Loads the record. Also returns 0 if the key does not exist. Errors are as in agent/base/clients/etcd.h. */
-int finish_record_load(const struct etcd_client *c, struct finish_record *ret, struct error *e);
+[[nodiscard]] int finish_record_load(const struct etcd_client *c, struct finish_record *ret, struct error *e);
 /* Stores the record. Returns 1 if it was written, or 0 if another writer was first. */
-int finish_record_store(const struct etcd_client *c, const struct finish_record *f, struct error *e);
+[[nodiscard]] int finish_record_store(const struct etcd_client *c, const struct finish_record *f,
+                                      struct error *e);
 /* Waits up to timeout_ms for the record to change after it was loaded. */
 void finish_record_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms);
 

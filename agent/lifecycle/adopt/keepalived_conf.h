@@ -60,13 +60,14 @@ unsigned keepalived_conf_line(const struct keepalived_conf *c, const struct keep
 
 /* Loads a configuration file. Returns -EINVAL with *e (EXIT_INPUT), including file and line, if keepalived
  * itself would not start with it, or if no vrrp_instance has an address. `root` is as for ktree_load(). */
-int keepalived_conf_load(const char *root, const char *file, struct keepalived_conf **ret, struct error *e);
+[[nodiscard]] int keepalived_conf_load(const char *root, const char *file, struct keepalived_conf **ret,
+                                       struct error *e);
 /* Loads the file of a keepalived that sees this machine's programs and users. The priority then excludes the
  * weights of the scripts that keepalived cannot run. */
-int keepalived_conf_load_local(const char *file, struct keepalived_conf **ret, struct error *e);
+[[nodiscard]] int keepalived_conf_load_local(const char *file, struct keepalived_conf **ret, struct error *e);
 /* Parses a configuration from memory. Includes are not supported. */
-int keepalived_conf_parse(const char *text, size_t size, const char *name, struct keepalived_conf **ret,
-                          struct error *e);
+[[nodiscard]] int keepalived_conf_parse(const char *text, size_t size, const char *name,
+                                        struct keepalived_conf **ret, struct error *e);
 void keepalived_conf_free(struct keepalived_conf *c);
 DEFINE_CLEANUP(struct keepalived_conf *, keepalived_conf_free)
 

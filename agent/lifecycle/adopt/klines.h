@@ -39,8 +39,8 @@ struct klines_source {
 /* Reads the next line with its line break, or several lines if parameters expand to them. The result is
  * valid until the next call, and has as many line breaks as the source text. Returns 1, 0 at the end of
  * the text, -EINVAL with *e, or -ENOMEM. */
-int klines_next(struct klines *k, struct klines_source *s, const char **ret, size_t *ret_size,
-                struct error *e);
+[[nodiscard]] int klines_next(struct klines *k, struct klines_source *s, const char **ret, size_t *ret_size,
+                              struct error *e);
 void klines_done(struct klines *k);
 
 #endif

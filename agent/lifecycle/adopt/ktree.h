@@ -26,11 +26,12 @@ const struct kstatement *kstatement_find(const struct kstatement *s, const char 
 
 struct ktree;
 /* Parses a text. `name` is the file name for messages. Includes are rejected. */
-int ktree_parse(const char *text, size_t size, const char *name, struct ktree **ret, struct error *e);
+[[nodiscard]] int ktree_parse(const char *text, size_t size, const char *name, struct ktree **ret,
+                              struct error *e);
 /* Parses a file, and replaces each include with the statements it refers to. Include paths may be relative
  * to the including file and contain wildcards. All files are read under `root`. Returns -EINVAL with *e
  * (EXIT_INPUT) on errors. */
-int ktree_load(const char *root, const char *file, struct ktree **ret, struct error *e);
+[[nodiscard]] int ktree_load(const char *root, const char *file, struct ktree **ret, struct error *e);
 /* Access the top-level statements. */
 size_t ktree_count(const struct ktree *t);
 const struct kstatement *ktree_at(const struct ktree *t, size_t i);

@@ -59,7 +59,7 @@ struct adopt {
 };
 
 /* node.c: returns -EINVAL with *e if a file exists but cannot be parsed. */
-int adopt_node_read(const char *root, struct adopt_node *ret, struct error *e);
+[[nodiscard]] int adopt_node_read(const char *root, struct adopt_node *ret, struct error *e);
 
 /* config.c */
 /* The input of adopt_vip_text(), a pure function that renders keepalived's settings as an
@@ -80,36 +80,37 @@ int adopt_vip_text(const struct adopt_vip *v, char **ret, size_t *ret_size);
 const struct keepalived_instance *adopt_instance(const struct keepalived_conf *k, const char *endpoint,
                                                  size_t i);
 /* load.c: combines keepalived's file, the node's settings and kubeadm's configuration into a->config. */
-int adopt_load(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_load(struct adopt *a, struct error *e);
 
 /* check.c: runs the preflight checks. Returns 0, or prints the findings and returns -EPERM with *e
  * (EXIT_PREFLIGHT). */
-int adopt_check(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_check(struct adopt *a, struct error *e);
 
 /* pki.c: adds findings for files that are missing, expired or from another cluster. Writes nothing. */
-int adopt_check_pki(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_check_pki(struct adopt *a, struct error *e);
 /* pki.c: issues triarch's own certificates. With an external CA, writes their keys and signing requests. */
-int adopt_own_certs(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_own_certs(struct adopt *a, struct error *e);
 
 /* state.c: adopt_state_load() returns -ENOENT if no adoption was started on this machine. */
 bool adopt_is_pod(const char *unit); /* true if `unit` is a manifest's path, not a service */
-int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e);
-int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e);
-int adopt_state_remove(const char *root, struct error *e);
+[[nodiscard]] int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e);
+[[nodiscard]] int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e);
+[[nodiscard]] int adopt_state_remove(const char *root, struct error *e);
 /* Stores keepalived's passwords for the agent, if there are any (agent/state/members/passwords.h). */
-int adopt_passwords_save(struct adopt *a, struct error *e);
-int adopt_passwords_remove(struct error *e);
+[[nodiscard]] int adopt_passwords_save(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_passwords_remove(struct error *e);
 
 /* supervisor.c: `unit` is as in struct adopt_state. adopt_supervisor_state() reports states such as
  * "active", like unit_state(). adopt_supervisor_stop() stops keepalived permanently and waits until it has
  * exited. If the agent holds the VIP (`active`), keepalived is killed so that it cannot notify its peers. */
-int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e);
-int adopt_supervisor_stop(struct unit_bus *bus, const char *unit, bool active, struct error *e);
-int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e);
+[[nodiscard]] int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32],
+                                         struct error *e);
+[[nodiscard]] int adopt_supervisor_stop(struct unit_bus *bus, const char *unit, bool active, struct error *e);
+[[nodiscard]] int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e);
 
 /* run.c: both functions resume the work of an interrupted run. */
-int adopt_run(struct adopt *a, struct error *e);
-int adopt_undo(const struct adopt_input *in, struct error *e);
+[[nodiscard]] int adopt_run(struct adopt *a, struct error *e);
+[[nodiscard]] int adopt_undo(const struct adopt_input *in, struct error *e);
 
 /* Tells the user of `triarch reset` that keepalived stays disabled, because this machine no longer has an
  * API server, and how to enable it again. Must be called before triarch's files are removed. */

@@ -26,8 +26,8 @@ const char *adopt_kube_vip_advice(const struct adopt_pods *pods);
 
 /* Move a manifest out of the kubelet's directory, or back. It is not an error if it was already moved. An
  * existing file at the destination is not replaced: -EEXIST. */
-int adopt_pod_remove(const char *root, const char *manifest, struct error *e);
-int adopt_pod_restore(const char *root, const char *manifest, struct error *e);
+[[nodiscard]] int adopt_pod_remove(const char *root, const char *manifest, struct error *e);
+[[nodiscard]] int adopt_pod_restore(const char *root, const char *manifest, struct error *e);
 
 /* pod_process.c: sends a signal to all processes of the static pod that `manifest` (an absolute path)
  * describes, and returns their number. Signal 0 only counts them. The pod's ID is taken from the name of

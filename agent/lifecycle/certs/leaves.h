@@ -14,6 +14,6 @@ struct due leaves_due(const char *root, const struct config *c);
 #define LEAVES_CA_EXPIRED "To extend it manually, follow docs/operations/ca-rotation.md"
 
 /* Fails if the cluster CA or the etcd CA has expired, because no rollout is possible then. */
-int leaves_check_cas(const struct pki_params *p, struct error *e);
+[[nodiscard]] int leaves_check_cas(const struct pki_params *p, struct error *e);
 
 #endif

@@ -21,10 +21,12 @@
 #define PEER_STATUS_KEYS "/triarch/upkeep/leaves/"
 
 /* Reads the other masters' status and publishes this master's. Errors are as in agent/base/clients/etcd.h. */
-int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e);
+[[nodiscard]] int peer_status_exchange(const struct config *c, const struct etcd_client *client,
+                                       struct error *e);
 /* Loads one master's status, which the caller frees. *ret is NULL if it is missing or not recognized.
  * Errors are as in agent/base/clients/etcd.h. */
-int peer_status_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e);
+[[nodiscard]] int peer_status_load(const struct etcd_client *client, const char *node, json_t **ret,
+                                   struct error *e);
 
 /* Starts the service and waits up to limit_ms for it to finish. Failures are ignored. */
 void peer_status_ask(unsigned limit_ms);

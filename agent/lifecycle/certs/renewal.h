@@ -34,7 +34,7 @@ struct renewal_order {
  *
  * Returns 0, or -EINVAL if there is no certificate with that name. Other errors mean that nothing was
  * attempted, for example because the clock is wrong. */
-int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
+[[nodiscard]] int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
 
 /* Returns false if the kubelet is stopped, or if its start is waiting for this program. */
 bool renewal_kubelet_is_active(void);

@@ -34,11 +34,11 @@ struct drain {
 };
 
 /* Cordons the node without evicting anything. */
-int drain_cordon(struct kube *k, const struct drain *d, struct error *e);
+[[nodiscard]] int drain_cordon(struct kube *k, const struct drain *d, struct error *e);
 /* Cordons the node and evicts its pods. Returns 1 when no pod has to go any more and their volumes are
  * unmounted, or 0 with what it waits for in *e. CoreDNS pods that cannot move stay on the node. */
-int drain_node(struct kube *k, const struct drain *d, struct error *e);
+[[nodiscard]] int drain_node(struct kube *k, const struct drain *d, struct error *e);
 /* Uncordons the node, unless the operator cordoned it. */
-int drain_end(struct kube *k, const char *name, struct error *e);
+[[nodiscard]] int drain_end(struct kube *k, const char *name, struct error *e);
 
 #endif

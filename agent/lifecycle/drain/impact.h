@@ -43,7 +43,7 @@ enum { IMPACT_ONE_NODE_S = 10 }; /* the limit for a command that is about to tak
 void impact_add_node(struct impact *m, const char *name);
 /* Surveys the cluster, and stops listing pods after `limit_s`. For one node, it lists only the namespaces
  * that have an application there. After an error, the items are true but not complete. */
-int impact_read(struct kube *k, struct impact *m, unsigned limit_s, struct error *e);
+[[nodiscard]] int impact_read(struct kube *k, struct impact *m, unsigned limit_s, struct error *e);
 
 /* The pure steps of impact_read(), in this order, once `claims` is filled. The first is a callback. The last
  * returns false if there were too many objects. */

@@ -23,7 +23,8 @@ void local_claims_done(struct local_claims *c);
 /* Reads the volumes and, only if it needs them, the nodes and the pods of `node`. If that Node was deleted,
  * it is assumed to have had the usual hostname label. With `node` NULL, only local_claims_pin() is useful.
  * Errors are as in kube.h, with -EMSGSIZE for more than about 30,000 volumes with an affinity. */
-int local_claims_read(struct kube *k, const char *node, struct local_claims *c, struct error *e);
+[[nodiscard]] int local_claims_read(struct kube *k, const char *node, struct local_claims *c,
+                                    struct error *e);
 /* Iterates over the claims of that node. *position starts at 0. Returns NULL after the last one. */
 const struct local_claim *local_claims_next(const struct local_claims *c, const char *node, size_t *position);
 /* Checks whether a volume's affinity keeps the pod from starting on any other node. */

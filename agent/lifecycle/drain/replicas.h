@@ -14,7 +14,7 @@ struct sequence_node {
 
 /* Fills the applications of the nodes that are not postponed, and `node_away`. The other facts must be set.
  * Errors are as in kube.h, and leave what has been read. */
-int replicas_survey(struct kube *k, struct sequence_node *nodes, size_t n_nodes, struct rule_facts *f,
-                    struct error *e);
+[[nodiscard]] int replicas_survey(struct kube *k, struct sequence_node *nodes, size_t n_nodes,
+                                  struct rule_facts *f, struct error *e);
 
 #endif

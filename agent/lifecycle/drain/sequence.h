@@ -41,20 +41,20 @@ struct sequence { /* all pointers are borrowed */
 enum { SEQUENCE_NO_WAIT_US = 1 }; /* the timeout_us of a repair */
 
 /* Parses the value of --application-timeout into a timeout_us, unless `text` is NULL. Pure. */
-int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e);
+[[nodiscard]] int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e);
 
 /* Both return true when the step is complete, or false with the reason for waiting in *e. sequence_leave()
  * includes step 1. */
-bool sequence_may_leave(const struct sequence *s, struct error *e);
-bool sequence_leave(const struct sequence *s, struct error *e);
+[[nodiscard]] bool sequence_may_leave(const struct sequence *s, struct error *e);
+[[nodiscard]] bool sequence_leave(const struct sequence *s, struct error *e);
 /* Returns true, with a warning in *ret, if the node would have to wait now. Changes nothing. */
-bool sequence_preview(struct kube *k, const struct etcd_client *etcd, const char *node, int64_t timeout_us,
-                      struct error *ret);
+[[nodiscard]] bool sequence_preview(struct kube *k, const struct etcd_client *etcd, const char *node,
+                                    int64_t timeout_us, struct error *ret);
 
 /* Both do nothing unless that node is in the record. `node` NULL means any batch of workers. Errors are as in
  * etcd.h. */
-int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e);
-int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
-                    struct error *e);
+[[nodiscard]] int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e);
+[[nodiscard]] int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
+                                  struct error *e);
 
 #endif

@@ -74,7 +74,8 @@ struct survey_scope {
         const struct waiting *limit; /* the list then fails with -ETIMEDOUT; may be NULL */
 };
 typedef int (*survey_pod_fn)(void *userdata, const struct survey_pod *pod);
-int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, void *userdata,
+                              struct error *e);
 
 /* ---- nodes ---- */
 
@@ -90,7 +91,8 @@ const char *survey_node_volume_in_use(const struct survey_node *node, size_t ind
 
 /* Lists all nodes, or only the one with this name. A missing node is not an error. */
 typedef int (*survey_node_fn)(void *userdata, const struct survey_node *node);
-int survey_nodes(struct kube *k, const char *name, survey_node_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int survey_nodes(struct kube *k, const char *name, survey_node_fn fn, void *userdata,
+                               struct error *e);
 
 /* ---- PersistentVolumes. local_claims.h finds those that only one node has ---- */
 
@@ -106,6 +108,6 @@ struct survey_volume {
 struct survey_volume survey_volume_parse(const json_t *object);
 
 typedef int (*survey_volume_fn)(void *userdata, const struct survey_volume *volume);
-int survey_volumes(struct kube *k, survey_volume_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int survey_volumes(struct kube *k, survey_volume_fn fn, void *userdata, struct error *e);
 
 #endif

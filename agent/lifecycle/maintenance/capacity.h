@@ -18,6 +18,6 @@ struct capacity {
 
 /* Asks this master's API server, for at most two seconds, and reads the static pods' manifests. Needs root.
  * Errors are as in agent/base/clients/kube.h. */
-int capacity_read(const struct config *c, struct capacity *ret, struct error *e);
+[[nodiscard]] int capacity_read(const struct config *c, struct capacity *ret, struct error *e);
 
 #endif

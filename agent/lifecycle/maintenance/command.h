@@ -17,11 +17,11 @@ struct command {
 };
 
 /* Begins the command; this is the `begin` callback of runner.h. LOCK_ERROR means that nothing was started. */
-enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
-                               struct error *e);
+[[nodiscard]] enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
+                                             struct error *e);
 /* Checks that the program exists, so that a mistake is reported before waiting for the lock. Returns
  * -ENOENT with *e if it does not. */
-int command_check(const char *program, struct error *e);
+[[nodiscard]] int command_check(const char *program, struct error *e);
 /* Waits for the command, records its result, and returns its status as a shell would: 128 plus the signal
  * number if it was killed. Meanwhile, signals from the terminal (SIGINT, SIGQUIT, SIGHUP) affect only the
  * command. */

@@ -29,7 +29,7 @@ struct lock_due defrag_step(int64_t now_s);
 /* Returns the effect of the defragmentation that the journal names. */
 enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *p);
 /* Returns true if the copy that etcd creates would not fit on its disk. *e says how much space is needed. */
-bool defrag_needs_disk(const struct config *c, const struct cluster_probe *p, struct error *e);
+[[nodiscard]] bool defrag_needs_disk(const struct config *c, const struct cluster_probe *p, struct error *e);
 
 /* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
 bool defrag_snapshot_runs(const struct facts_etcd *x);
@@ -37,7 +37,8 @@ bool defrag_snapshot_runs(const struct facts_etcd *x);
 /* Defragments; a leader with a large database first transfers its role. lock_id 0 means during the alarm, and
  * it then compacts first. It begins before until_us (CLOCK_BOOTTIME), or not at all and returns
  * LOCK_ERROR. */
-enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, const struct cluster_probe *p,
-                            uint64_t lock_id, uint64_t until_us, struct error *e);
+[[nodiscard]] enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x,
+                                          const struct cluster_probe *p, uint64_t lock_id, uint64_t until_us,
+                                          struct error *e);
 
 #endif

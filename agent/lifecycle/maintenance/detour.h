@@ -10,6 +10,6 @@
  * rollout takes that as a sign that its step broke etcd. */
 void detour_choose(const struct config *c, bool by_operator, struct facts_etcd *x);
 /* Works like facts_etcd_init() for a command that needs no particular member: x->client takes the detour. */
-int detour_open(struct facts_etcd *x, const struct config *c, struct error *e);
+[[nodiscard]] int detour_open(struct facts_etcd *x, const struct config *c, struct error *e);
 
 #endif

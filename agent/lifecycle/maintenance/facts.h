@@ -24,7 +24,7 @@ struct facts_etcd {
         char detour[256]; /* the URL of another member (detour.h), or "" */
         uint64_t detour_until_us;
 };
-int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e);
+[[nodiscard]] int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e);
 /* Returns the client for keys, which may take the detour. It borrows *x. */
 struct etcd_client facts_store(const struct facts_etcd *x);
 

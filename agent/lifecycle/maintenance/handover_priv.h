@@ -13,8 +13,8 @@ enum { HANDOVER_CALL_MS = 2000 };
 /* Returns the timeout for a request: HANDOVER_CALL_MS, or what is left of the step, but never 0. */
 unsigned handover_timeout_ms(const struct waiting *step);
 /* Lists the masters into *ret_members, and probes and assesses them. */
-int handover_survey(const struct config *c, struct etcd_client client, uint64_t from,
-                    const struct waiting *step, struct etcd_members *ret_members,
-                    struct handover_masters *ret, struct error *e);
+[[nodiscard]] int handover_survey(const struct config *c, struct etcd_client client, uint64_t from,
+                                  const struct waiting *step, struct etcd_members *ret_members,
+                                  struct handover_masters *ret, struct error *e);
 
 #endif

@@ -8,7 +8,7 @@
 /* Performs the unfinished and due steps of this machine. Returns 0 when the rest can wait for the timer's
  * next run, or after SIGTERM. Returns a negative errno with *e if the journal cannot be locked or read.
  * Requires r->ops. */
-int loop_service(struct runner *r, struct error *e);
+[[nodiscard]] int loop_service(struct runner *r, struct error *e);
 
 enum loop_result {
         LOOP_CONTINUE,
@@ -23,6 +23,6 @@ typedef int (*request_done_fn)(struct runner *r, const struct lock_action *a, en
 /* Runs rounds until `over` ends them or a signal arrives. Returns 0 if the step has started; the
  * caller then starts the service, which releases the maintenance lock. On failure, releases the
  * maintenance lock and returns a negative value with *e set. The file lock is released in both cases. */
-int loop_request(struct runner *r, request_done_fn over, struct error *e);
+[[nodiscard]] int loop_request(struct runner *r, request_done_fn over, struct error *e);
 
 #endif

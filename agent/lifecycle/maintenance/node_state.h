@@ -52,8 +52,9 @@ void node_state_progress(const struct node_state *s, const char *node, int64_t n
 
 /* Loads a master's status. Returns 0 with an empty status if there is none yet. Errors are as in
  * agent/base/clients/etcd.h. */
-int node_state_load(const struct etcd_client *c, const char *node, struct node_state *ret, struct error *e);
-int node_state_store(const struct etcd_client *c, const char *node, const struct node_state *s,
-                     struct error *e);
+[[nodiscard]] int node_state_load(const struct etcd_client *c, const char *node, struct node_state *ret,
+                                  struct error *e);
+[[nodiscard]] int node_state_store(const struct etcd_client *c, const char *node, const struct node_state *s,
+                                   struct error *e);
 
 #endif

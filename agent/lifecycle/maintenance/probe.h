@@ -49,19 +49,19 @@ void probe_connections_done(struct probe_connections *k);
 
 /* Probes the given members, each at its own address, without checking this machine's health. ret->v has
  * the order of `members`. */
-int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
-                    struct error *e);
+[[nodiscard]] int probe_master_at(const struct config *c, const struct etcd_members *members,
+                                  struct cluster_probe *ret, struct error *e);
 
 /* Does the same with another timeout, and leaves each `space` 0. It knows no witnesses but those in the VIP's
  * member list. */
-int probe_briefly(const struct config *c, const struct etcd_members *members, unsigned timeout_ms,
-                  struct cluster_probe *ret, struct error *e);
+[[nodiscard]] int probe_briefly(const struct config *c, const struct etcd_members *members,
+                                unsigned timeout_ms, struct cluster_probe *ret, struct error *e);
 
 /* Probes all masters in etcd's member list (agent/state/members/masters.h), which is read linearizably.
  * Returns 0, or an error as in agent/base/clients/etcd.h. Without the list nothing is known, and *ret says
  * only that this machine is unhealthy. `kept` may be NULL. */
-int probe_masters(const struct config *c, struct probe_connections *kept, struct cluster_probe *ret,
-                  struct error *e);
+[[nodiscard]] int probe_masters(const struct config *c, struct probe_connections *kept,
+                                struct cluster_probe *ret, struct error *e);
 /* Tells whether a ready API server responds through the control plane endpoint. One of several connections
  * suffices, because a load balancer needs some time to notice a dead master. `why` receives the reason for a
  * failure, or "". */

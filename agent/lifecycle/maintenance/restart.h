@@ -24,7 +24,7 @@ enum { RESTARTS = 4 };
 
 /* Lists all components in the order in which they are restarted. Returns -ENOENT or another error with *e
  * if the container runtime cannot be queried. */
-int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e);
+[[nodiscard]] int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e);
 /* Returns the restart that is due now in *ret, or LOCK_STEP_NONE as its step. */
 void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct lock_due *ret);
 /* Tells whether the step is a restart that is not due at that time. */
@@ -34,7 +34,8 @@ bool restart_is_early(const struct restart list[RESTARTS], enum lock_step step, 
 enum lock_effect restart_effect(const struct config *c, enum lock_step step);
 /* Stops the container if it still needs the restart; the kubelet then starts a new one. Begins before
  * until_us (CLOCK_BOOTTIME), or not at all. */
-enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us, struct error *e);
+[[nodiscard]] enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us,
+                                           struct error *e);
 
 /* Returns when an API server that started at started_s is due for a restart. The masters are spread over
  * several weeks, so that servers that started together are not due together. Pure. */

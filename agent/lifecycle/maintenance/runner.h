@@ -64,19 +64,19 @@ struct runner {
 };
 
 /* Initializes the runner, which borrows `config`. The caller has set the fields before `lock_state`. */
-int runner_init(struct runner *r, struct error *e);
+[[nodiscard]] int runner_init(struct runner *r, struct error *e);
 void runner_done(struct runner *r);
 
 /* Takes the file lock and loads the journal from disk. Returns -EBUSY if another process holds the file
  * lock, and 0 if this runner already holds it. */
-int runner_lock(struct runner *r, struct error *e);
+[[nodiscard]] int runner_lock(struct runner *r, struct error *e);
 void runner_unlock(struct runner *r);
 
 /* Runs one round while the file lock is held: probes, then performs the next action, which is returned in
  * *ret. For LOCK_WAIT the caller does the waiting (runner_wait()). *e says why an action failed. */
-enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e);
+[[nodiscard]] enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e);
 /* Undoes `maintenance end` during the verification that follows it. Needs the file lock. */
-int runner_reopen_work(struct runner *r, struct error *e);
+[[nodiscard]] int runner_reopen_work(struct runner *r, struct error *e);
 /* Publishes this master's progress and what it is waiting for (node_state.h). This is for display only. */
 void runner_publish_state(struct runner *r, const char *why);
 /* Waits until until_us, until the record that it depends on changes, or until *stop is set. */

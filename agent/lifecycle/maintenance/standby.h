@@ -32,9 +32,9 @@ enum standby_result {
 /* Enters standby and waits until other nodes hold the VIPs. If that fails, *e has the reason.
  * `shared` means that all nodes have the same fault, which only the VIP owner does not report. A degraded
  * node is then acceptable. */
-enum standby_result standby_enter(const struct config *c, bool shared, struct error *e);
+[[nodiscard]] enum standby_result standby_enter(const struct config *c, bool shared, struct error *e);
 /* Leaves standby, so that this machine may hold VIPs again. Succeeds if no agent is running. */
-int standby_leave(const struct config *c, struct error *e);
+[[nodiscard]] int standby_leave(const struct config *c, struct error *e);
 
 /* Moves the VIPs that the named master holds to other nodes, as far as any node can take them. */
 void standby_move_vips_from(const struct config *c, const char *name);

@@ -14,12 +14,13 @@
 
 /* Takes an flock, which is held until the descriptor is closed. Returns -EBUSY if another process is using
  * the journal. */
-int state_lock(int *ret_fd, struct error *e);
+[[nodiscard]] int state_lock(int *ret_fd, struct error *e);
 
 /* Loads the journal. Unrecognized content is reported in *ret as LOCK_UNRECOGNIZED. Returns a negative
  * errno with *e if the file cannot be read. */
-int state_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e);
-int state_journal_store(const struct lock_journal *j, struct error *e);
+[[nodiscard]] int state_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret,
+                                     struct error *e);
+[[nodiscard]] int state_journal_store(const struct lock_journal *j, struct error *e);
 
 /* The note about a command, or about a maintenance period with a begin and an end. */
 struct state_note {
@@ -30,8 +31,8 @@ struct state_note {
         bool ended;           /* the operator has run `maintenance end` */
         struct command_result command;
 };
-int state_note_load(struct state_note *ret, struct error *e);
-int state_note_store(const struct state_note *n, struct error *e);
+[[nodiscard]] int state_note_load(struct state_note *ret, struct error *e);
+[[nodiscard]] int state_note_store(const struct state_note *n, struct error *e);
 /* Fills in pid and started. Returns -ESRCH if the process does not exist. */
 int state_note_process(struct state_note *n, pid_t pid);
 /* Returns true if that process is still running. */

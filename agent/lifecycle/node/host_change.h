@@ -18,11 +18,11 @@ struct host_change {
  * the change sets other time servers (`time`). Returns NULL if there is none. */
 const char *host_change_stopped_unit(const struct config *c, bool time);
 /* Makes the current files the state that a rollback restores. */
-int host_change_begin(const char *root, struct error *e);
-int host_change_apply(const struct host_change *c, struct error *e);
+[[nodiscard]] int host_change_begin(const char *root, struct error *e);
+[[nodiscard]] int host_change_apply(const struct host_change *c, struct error *e);
 /* Restores the files, and restarts their programs unless those are stopped. A program whose files were edited
  * after the change gets the previous settings instead, which keeps the edit. An error in one part does not
  * stop the others. */
-int host_change_roll_back(const struct host_change *c, struct error *e);
+[[nodiscard]] int host_change_roll_back(const struct host_change *c, struct error *e);
 
 #endif

@@ -19,7 +19,7 @@ struct kubelet_merge {
 };
 /* Applies the differences between `old` and `new` wherever the file still has the old value, or none.
  * *ret is malloc'ed, or NULL if the file needs no change. Returns 0, or a negative errno with *e. */
-int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e);
+[[nodiscard]] int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e);
 
 /* Removes from kubeadm-flags.env the flags that kubeadm or triarch wrote and that `version` rejects. *ret is
  * malloc'ed, or NULL if there are none. Returns 0 or -ENOMEM. */

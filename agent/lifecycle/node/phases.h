@@ -7,7 +7,7 @@
 
 typedef int (*node_context_fn)(struct phase_ctx *ctx, void *userdata, struct error *e);
 /* Calls `fn` with this worker's context, and returns its result. Fails while a rollout changes the worker. */
-int node_with_context(const char *root, node_context_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int node_with_context(const char *root, node_context_fn fn, void *userdata, struct error *e);
 
 /* Tests whether this machine is such a worker, and has the phase. */
 bool node_has_phase(const char *root, const char *phase);
@@ -15,6 +15,6 @@ struct node_phase {
         const char *name, *sub; /* `sub` may be NULL */
         bool dry_run;
 };
-int node_run_phase(const char *root, struct node_phase *phase, struct error *e);
+[[nodiscard]] int node_run_phase(const char *root, struct node_phase *phase, struct error *e);
 
 #endif

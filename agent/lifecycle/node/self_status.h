@@ -12,6 +12,6 @@ struct worker_status {
         bool current;      /* no change is left for it to apply */
 };
 /* Fails only if the worker's own files cannot be read. Blocks for two requests. */
-int worker_status_read(struct worker_status *ret, struct error *e);
+[[nodiscard]] int worker_status_read(struct worker_status *ret, struct error *e);
 
 #endif

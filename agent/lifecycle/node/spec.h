@@ -33,11 +33,12 @@ struct node_spec { /* all fields are owned */
 void node_spec_done(struct node_spec *s);
 
 /* These three return 0, or a negative errno with *e. *ret needs node_spec_done() in every case. */
-int node_spec_make(const struct config *c, struct node_spec *ret, struct error *e);
-int node_spec_read(const json_t *o, struct node_spec *ret, struct error *e);
+[[nodiscard]] int node_spec_make(const struct config *c, struct node_spec *ret, struct error *e);
+[[nodiscard]] int node_spec_read(const json_t *o, struct node_spec *ret, struct error *e);
 /* Derives what a worker of unknown origin is assumed to have: the spec without its registries, time servers
  * and kubelet configuration, for another Kubernetes version if `version` is not NULL. */
-int node_spec_assume(const struct node_spec *s, const char *version, struct node_spec *ret, struct error *e);
+[[nodiscard]] int node_spec_assume(const struct node_spec *s, const char *version, struct node_spec *ret,
+                                   struct error *e);
 /* Returns NULL if out of memory. */
 json_t *node_spec_json(const struct node_spec *s);
 /* Formats the control plane endpoint as "https://HOST:PORT". */
@@ -85,7 +86,8 @@ struct node_desired {
 };
 void node_desired_done(struct node_desired *d);
 /* Returns 0, or a negative errno with *e. *ret needs node_desired_done() in every case. */
-int node_desired_parse(const char *text, size_t size, struct node_desired *ret, struct error *e);
+[[nodiscard]] int node_desired_parse(const char *text, size_t size, struct node_desired *ret,
+                                     struct error *e);
 /* Returns a malloc'ed text, or NULL if out of memory. */
 char *node_desired_render(const struct node_desired *d);
 

@@ -19,18 +19,18 @@ enum sync_mode {
 /* Reads this worker's name, and the configuration of its join, which the caller owns and which may be NULL.
  */
 struct config;
-int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e);
+[[nodiscard]] int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e);
 
 /* Returns -EBUSY if another process is still running it after ten seconds. */
-int node_sync(const char *root, enum sync_mode mode, struct error *e);
+[[nodiscard]] int node_sync(const char *root, enum sync_mode mode, struct error *e);
 
 /* Watches the cluster's list of images and its lost nodes, and follows each change at once. It outlasts
  * failed requests, and returns after about an hour, so that an upgraded triarch takes over. */
-int node_watch(const char *root, struct error *e);
+[[nodiscard]] int node_watch(const char *root, struct error *e);
 
 /* Reports to the masters, then enables and starts the timer. */
-int node_sync_enable(struct error *e);
+[[nodiscard]] int node_sync_enable(struct error *e);
 /* Stops the timer, and withdraws the report. */
-int node_sync_disable(struct error *e);
+[[nodiscard]] int node_sync_disable(struct error *e);
 
 #endif

@@ -41,10 +41,10 @@ void sync_journal_done(struct sync_journal *j);
 
 /* Both return 0, or a negative errno with *e. *ret is empty if there is no file, and needs
  * sync_journal_done() in every case. */
-int sync_journal_load(const char *root, struct sync_journal *ret, struct error *e);
-int sync_journal_store(const char *root, const struct sync_journal *j, struct error *e);
+[[nodiscard]] int sync_journal_load(const char *root, struct sync_journal *ret, struct error *e);
+[[nodiscard]] int sync_journal_store(const char *root, const struct sync_journal *j, struct error *e);
 /* Writes in advance the journal that a rollback leaves if it cannot write one. */
-int sync_journal_store_spare(const char *root, const struct sync_journal *j, struct error *e);
+[[nodiscard]] int sync_journal_store_spare(const char *root, const struct sync_journal *j, struct error *e);
 /* Makes the spare the journal, which needs no free space. Returns false on failure. */
 bool sync_journal_use_spare(const char *root);
 

@@ -36,16 +36,16 @@ void sync_plan_done(struct sync_plan *p);
 /* ---- local.c ---- */
 
 /* Takes the lock that admits one run at a time, and loads the worker's files. *s needs sync_done(). */
-int sync_open(const char *root, struct sync *s, struct error *e);
+[[nodiscard]] int sync_open(const char *root, struct sync *s, struct error *e);
 /* Loads only the name and the configuration of the join, without the lock. */
-int sync_identify(const char *root, struct sync *s, struct error *e);
+[[nodiscard]] int sync_identify(const char *root, struct sync *s, struct error *e);
 /* Replaces the client with one for the current kubelet.conf. */
-int sync_connect(struct sync *s, struct error *e);
-int sync_read_node(struct sync *s, struct error *e);
+[[nodiscard]] int sync_connect(struct sync *s, struct error *e);
+[[nodiscard]] int sync_read_node(struct sync *s, struct error *e);
 /* With the lock, also updates SYNC_FAILOVER. */
-int sync_read_desired(struct sync *s, struct error *e);
+[[nodiscard]] int sync_read_desired(struct sync *s, struct error *e);
 /* Puts a report on the Node, unless the Node has it already. `why` may be NULL. */
-int sync_report(struct sync *s, enum sync_state state, const char *why, struct error *e);
+[[nodiscard]] int sync_report(struct sync *s, enum sync_state state, const char *why, struct error *e);
 /* Formats the path of a file below the root, whose length sync_open() has checked. */
 const char *sync_path(const struct sync *s, const char *path, char out[PATH_MAX]);
 /* Formats an error with its file, for a report. */
@@ -67,8 +67,8 @@ void sync_config_make(const struct sync *s, const struct node_spec *spec, struct
 /* Tests whether the desired spec has failed on this worker. */
 bool sync_has_failed(const struct sync *s);
 /* Sets journal.applied on the first run, from what the worker got when it joined. */
-int sync_assume(struct sync *s, struct error *e);
-int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e);
+[[nodiscard]] int sync_assume(struct sync *s, struct error *e);
+[[nodiscard]] int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e);
 
 /* ---- ca.c ---- */
 
@@ -79,9 +79,9 @@ bool sync_ca_is_due(const struct sync *s);
 bool sync_ca_is_current(const struct sync *s, char why[NODE_WHY]);
 /* Fails if the kubelet uses another CA file, or the desired CAs have expired or are older than those that the
  * worker has had. */
-int sync_ca_check(const struct sync *s, struct error *e);
+[[nodiscard]] int sync_ca_check(const struct sync *s, struct error *e);
 /* Gets new certificates if needed, and writes them and the CAs. The kubelet must restart afterwards. */
-int sync_ca_put(struct sync *s, struct error *e);
+[[nodiscard]] int sync_ca_put(struct sync *s, struct error *e);
 
 /* ---- prepare.c ---- */
 
@@ -89,7 +89,7 @@ int sync_ca_put(struct sync *s, struct error *e);
 enum node_cgroups sync_cgroups(const struct sync *s, const char *config);
 /* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or
  * SYNC_PACKAGE, or a negative errno with *e. Drops the runtime from the plan if its programs are current. */
-int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e);
+[[nodiscard]] int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e);
 /* Follows the cluster's list of images. The result is reported on the Node. */
 void sync_images(struct sync *s);
 /* Deletes the bundle, and the files that were kept for a rollback. */
@@ -103,17 +103,17 @@ bool sync_may_skip_images(const struct sync *s);
 /* ---- apply.c ---- */
 
 /* Replaces a file of the kubelet, unless `text` is NULL or the file has that content. */
-int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e);
+[[nodiscard]] int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e);
 /* Sets journal.undo, and stores all that a rollback needs. It takes the old texts from *p. */
-int sync_begin(struct sync *s, struct sync_plan *p, struct error *e);
+[[nodiscard]] int sync_begin(struct sync *s, struct sync_plan *p, struct error *e);
 /* Changes the files, after sync_begin(). */
-int sync_change(struct sync *s, const struct sync_plan *p, struct error *e);
+[[nodiscard]] int sync_change(struct sync *s, const struct sync_plan *p, struct error *e);
 /* Applies the plan and verifies it, or rolls it back. The result is in the journal. */
-int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
+[[nodiscard]] int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
 /* Records that the worker has the desired spec. */
-int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e);
+[[nodiscard]] int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e);
 /* Rolls back the change in journal.undo, which stays set after an error. */
-int sync_roll_back(struct sync *s, struct error *e);
+[[nodiscard]] int sync_roll_back(struct sync *s, struct error *e);
 /* Updates chrony's files if an older release wrote them, or if the VIP has changed. A failure is a warning.
  */
 void sync_refresh_time(const struct sync *s);
@@ -126,8 +126,8 @@ void sync_note_incomplete(struct sync_journal *j, const struct error *e);
 /* ---- verify.c ---- */
 
 /* Leaves a kubelet alone that someone has stopped. */
-int sync_restart_kubelet(const struct sync *s, struct error *e);
+[[nodiscard]] int sync_restart_kubelet(const struct sync *s, struct error *e);
 /* Waits until the restarted kubelet has been healthy for the settle time. Otherwise *e gives the reason. */
-int sync_verify(struct sync *s, time_t began, struct error *e);
+[[nodiscard]] int sync_verify(struct sync *s, time_t began, struct error *e);
 
 #endif

@@ -25,8 +25,8 @@ struct readdress_inventory {
 void readdress_inventory_done(struct readdress_inventory *inv);
 
 /* Fills a zeroed *ret. Returns 0, or a negative errno with *e. */
-int inventory_read(const struct config *c, const char *data_dir, struct readdress_inventory *ret,
-                   struct error *e);
+[[nodiscard]] int inventory_read(const struct config *c, const char *data_dir,
+                                 struct readdress_inventory *ret, struct error *e);
 const struct inventory_address *inventory_find(const struct readdress_inventory *inv,
                                                const struct vrrp_ip *ip);
 

@@ -15,21 +15,21 @@
 
 /* Moves this machine, or resumes its move. If other masters do not have the mapping yet, leaves the work to
  * UNIT_READDRESS. `lost` has the old addresses of a minority that takes no part, or is NULL. */
-int readdress_run(const char *mapping_file, const char *lost, bool dry_run, struct error *e);
+[[nodiscard]] int readdress_run(const char *mapping_file, const char *lost, bool dry_run, struct error *e);
 /* Runs UNIT_READDRESS, which waits for the other masters without a time limit. */
-int readdress_serve(struct error *e);
+[[nodiscard]] int readdress_serve(struct error *e);
 /* Withdraws this master's mapping, unless another master may have committed. */
-int readdress_cancel(struct error *e);
+[[nodiscard]] int readdress_cancel(struct error *e);
 /* Stops UNIT_READDRESS, which may hold phase_lock(), before a reset. Does nothing without a pending move. */
-int readdress_abandon(struct error *e);
+[[nodiscard]] int readdress_abandon(struct error *e);
 /* Fails with advice for the operator if a move is open, which rules out a recovery. */
-int readdress_refuse_recovery(struct error *e);
+[[nodiscard]] int readdress_refuse_recovery(struct error *e);
 /* Maps the objects after a recovery, if its data is older than this master's last move. */
-int readdress_restored(struct error *e);
+[[nodiscard]] int readdress_restored(struct error *e);
 /* Applies this master's last move to a text. Returns a malloc'ed text, or NULL without a completed move. */
 char *readdress_map_text(const char *text);
 /* Fails with advice for the operator if this machine has lost its node IP, or if its move is incomplete. The
  * exit status in *e is EXIT_PREFLIGHT only on a clone of a running node. */
-int readdress_diagnose(const char *config_file, struct error *e);
+[[nodiscard]] int readdress_diagnose(const char *config_file, struct error *e);
 
 #endif

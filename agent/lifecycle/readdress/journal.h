@@ -51,9 +51,9 @@ bool readdress_id_has(const char *id, const struct mapping *m);
 /* Parses a journal into a zeroed *ret. Returns 0 or a negative errno. Pure. */
 int readdress_journal_parse(const char *text, size_t size, struct readdress_journal *ret);
 /* Frees what *j held, and loads the file. Without one, the stage is READDRESS_NONE. */
-int readdress_journal_load(struct readdress_journal *j, struct error *e);
-int readdress_journal_store(const struct readdress_journal *j, struct error *e);
+[[nodiscard]] int readdress_journal_load(struct readdress_journal *j, struct error *e);
+[[nodiscard]] int readdress_journal_store(const struct readdress_journal *j, struct error *e);
 /* Creates or removes one of the empty files. */
-int readdress_flag(const char *path, bool set, struct error *e);
+[[nodiscard]] int readdress_flag(const char *path, bool set, struct error *e);
 
 #endif

@@ -27,7 +27,8 @@ void mapping_done(struct mapping *m);
 
 /* Parses a text; `file` names it in messages. Returns 0, or a negative errno with *e. *ret needs
  * mapping_done() in every case. */
-int mapping_parse(const char *text, size_t size, const char *file, struct mapping *ret, struct error *e);
+[[nodiscard]] int mapping_parse(const char *text, size_t size, const char *file, struct mapping *ret,
+                                struct error *e);
 /* Returns a malloc'ed text that parses to the same mapping, or NULL if out of memory. */
 char *mapping_render(const struct mapping *m);
 /* Formats a digest of the addresses that change. Their notation and order do not matter. */

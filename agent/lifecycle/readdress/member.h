@@ -15,8 +15,8 @@ struct member_dirs {
 
 /* Stages the new files (staged.h). Drops a torn write at the end of the WAL, as etcd does. Returns -EBADMSG
  * for any other damage. */
-int member_stage(const struct member_dirs *dirs, const struct mapping *m, struct error *e);
-int member_commit(const struct member_dirs *dirs, struct error *e);
-int member_discard(const struct member_dirs *dirs, struct error *e);
+[[nodiscard]] int member_stage(const struct member_dirs *dirs, const struct mapping *m, struct error *e);
+[[nodiscard]] int member_commit(const struct member_dirs *dirs, struct error *e);
+[[nodiscard]] int member_discard(const struct member_dirs *dirs, struct error *e);
 
 #endif

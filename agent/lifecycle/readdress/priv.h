@@ -34,43 +34,45 @@ void readdress_done(struct readdress *x);
 
 /* machine.c */
 /* Fills in config and etcd, again after the files have changed. */
-int readdress_machine_read(struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_machine_read(struct readdress *x, struct error *e);
 /* Prints a warning. Ignores `userdata`. */
 void readdress_warn(void *userdata, const char *text);
 /* Stops the services, the kubelet and the control plane. etcd and the services stay down after a reboot. */
-int readdress_stop(const struct readdress *x, struct error *e);
-int readdress_start_pods(const struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_stop(const struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_start_pods(const struct readdress *x, struct error *e);
 /* Starts only the agent, which writes neither etcd keys nor objects. */
-int readdress_start_agent(struct error *e);
-int readdress_start_services(struct error *e);
+[[nodiscard]] int readdress_start_agent(struct error *e);
+[[nodiscard]] int readdress_start_services(struct error *e);
 
 /* plan_local.c */
 /* Checks that this machine has its new addresses. A dry run also accepts the old ones, and sets x->old_site.
  */
-int readdress_check_local(struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_check_local(struct readdress *x, struct error *e);
 
 /* plan_config.c: checks the configuration that the mapping makes of the text `old`. */
-int readdress_check_config(const struct readdress *x, const struct readdress_inventory *inv, const char *old,
-                           struct error *e);
+[[nodiscard]] int readdress_check_config(const struct readdress *x, const struct readdress_inventory *inv,
+                                         const char *old, struct error *e);
 
 /* plan_objects.c: warns about objects that keep an old address, and about webhooks that can block the move.
  */
-int readdress_warn_of_objects(const struct readdress *x, const struct readdress_inventory *inv,
-                              struct error *e);
+[[nodiscard]] int readdress_warn_of_objects(const struct readdress *x, const struct readdress_inventory *inv,
+                                            struct error *e);
 
 /* plan.c, worker.c: check x->journal.mapping, and fill in the rest of the journal. They change nothing. They
  * return a negative errno or one of these results. */
 enum readdress_plan_result { READDRESS_PLANNED, READDRESS_ALREADY /* `last` is this move */ };
-int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e);
-int readdress_plan_worker(struct readdress *x, const struct readdress_journal *last, struct error *e);
+[[nodiscard]] int readdress_plan_master(struct readdress *x, const struct readdress_journal *last,
+                                        struct error *e);
+[[nodiscard]] int readdress_plan_worker(struct readdress *x, const struct readdress_journal *last,
+                                        struct error *e);
 /* Adds the masters in x->lost to those that a resumed move leaves out. The caller stores the journal. */
-int readdress_leave_out(struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_leave_out(struct readdress *x, struct error *e);
 /* Fails if the cluster has changed since the plan, which it can if it still had a quorum. */
-int readdress_check_unchanged(const struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_check_unchanged(const struct readdress *x, struct error *e);
 /* Gives the VIPs' pairs both prefix lengths. */
 void readdress_add_prefixes(struct mapping *m, const struct config *c);
 /* Waits until the API server in the kubelet's kubeconfig shows this node's new address. */
-int readdress_verify_node(const struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_verify_node(const struct readdress *x, struct error *e);
 
 /* files.c */
 enum readdress_action {
@@ -80,7 +82,7 @@ enum readdress_action {
         READDRESS_COMMIT,
         READDRESS_DISCARD
 };
-int readdress_files(const struct readdress *x, enum readdress_action action, struct error *e);
+[[nodiscard]] int readdress_files(const struct readdress *x, enum readdress_action action, struct error *e);
 /* Warns about old addresses in the operator's own files. */
 void readdress_warn_of_files(const struct readdress *x);
 
@@ -98,8 +100,8 @@ struct readdress_peer {
  */
 void readdress_peers(const struct readdress *x, struct readdress_peer ret[ETCD_MAX_MEMBERS]);
 /* Fails if another master continues the move without this one. */
-int readdress_check_included(const struct readdress_journal *j, const struct readdress_peer *peers,
-                             struct error *e);
+[[nodiscard]] int readdress_check_included(const struct readdress_journal *j,
+                                           const struct readdress_peer *peers, struct error *e);
 enum barrier_result {
         BARRIER_PASSED,
         BARRIER_PASSED_AS_PUBLISHER, /* this is the first master that is neither a witness nor left out */
@@ -108,17 +110,18 @@ enum barrier_result {
 };
 /* Waits until all masters have reached this machine's stage and leave out the same masters. A worker passes
  * at once, and the service has no timeout. */
-enum barrier_result readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e);
+[[nodiscard]] enum barrier_result readdress_barrier(const struct readdress *x, unsigned timeout_s,
+                                                    struct error *e);
 
 /* steps.c: completes the move. All masters must have proposed it, and the caller holds phase_lock(). */
-int readdress_steps(struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_steps(struct readdress *x, struct error *e);
 
 /* keys.c, objects.c */
-int readdress_keys(struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_keys(struct readdress *x, struct error *e);
 enum readdress_objects_result { READDRESS_COMPLETE, READDRESS_INCOMPLETE };
 /* Maps every object that the API server allows. Returns READDRESS_INCOMPLETE, with the first failure in *e,
  * if objects remain, but triarch's services and the workers do not depend on them. */
-int readdress_objects(const struct readdress *x, struct error *e);
+[[nodiscard]] int readdress_objects(const struct readdress *x, struct error *e);
 /* Warns about the Services that readdress_objects(), on any master, has left to the operator. */
 void readdress_warn_of_services(const struct readdress *x);
 /* Tells whether triarch updates the object with this etcd key, which lacks the prefix "/registry/". */

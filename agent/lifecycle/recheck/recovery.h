@@ -27,15 +27,17 @@ struct taints;
 
 /* Lists the labels and taints that the operator has put on a lost master's Node, if there are any.
  * `configured` has the taints that a new master gets anyway. */
-int recovery_list_node(struct kube *k, const json_t *node, const struct taints *configured, struct error *e);
+[[nodiscard]] int recovery_list_node(struct kube *k, const json_t *node, const struct taints *configured,
+                                     struct error *e);
 /* Lists a volume whose data was on the disk of a lost master, or of the machine that `node` has replaced. */
-int recovery_list_volume(struct kube *k, const char *node, const struct local_claim *claim, struct error *e);
+[[nodiscard]] int recovery_list_volume(struct kube *k, const char *node, const struct local_claim *claim,
+                                       struct error *e);
 /* Lists the bundle of `c` if this master lacks it. Call it before bundle.id is removed. */
-int recovery_list_bundle(const char *root, const struct config *c, struct error *e);
+[[nodiscard]] int recovery_list_bundle(const char *root, const struct config *c, struct error *e);
 
 /* Adds the findings of the master out->node. `before` has those of the previous call. */
-int recheck_recovery(struct kube *k, const struct config *c, const struct node_findings *before,
-                     struct node_findings *out, struct error *e);
+[[nodiscard]] int recheck_recovery(struct kube *k, const struct config *c, const struct node_findings *before,
+                                   struct node_findings *out, struct error *e);
 /* Adds only those that need no API. */
 void recheck_recovery_files(const char *root, const struct config *c, struct node_findings *out);
 

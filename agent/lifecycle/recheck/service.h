@@ -12,7 +12,7 @@ struct record;
 struct recheck;
 enum recheck_role { RECHECK_MASTER, RECHECK_WORKER };
 
-int recheck_start(enum recheck_role role, struct recheck **ret, struct error *e);
+[[nodiscard]] int recheck_start(enum recheck_role role, struct recheck **ret, struct error *e);
 /* Waits for one last round, so that the other masters learn of an invalid configuration. Accepts NULL. */
 void recheck_stop(struct recheck *r);
 DEFINE_CLEANUP(struct recheck *, recheck_stop)

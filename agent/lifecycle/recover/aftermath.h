@@ -11,9 +11,9 @@ struct kube;
 /* omitted.c */
 /* Saves the operator's choices from the source's omitted keys, and names a rollout that is dropped. Returns
  * 0, or a negative errno with *e. */
-int recover_omitted_store(const struct recover *x, struct error *e);
+[[nodiscard]] int recover_omitted_store(const struct recover *x, struct error *e);
 /* Writes those choices to the new etcd. Returns the same. */
-int recover_omitted_apply(const struct recover *x, struct error *e);
+[[nodiscard]] int recover_omitted_apply(const struct recover *x, struct error *e);
 
 /* nodes.c: a failure is only a warning, because the cluster works. */
 /* Saves the operator's labels and taints of a lost master, before its Node is deleted. */

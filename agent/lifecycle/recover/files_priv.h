@@ -20,6 +20,6 @@ struct files_plan {
 
 /* files_donor.c: fills in x->missing with the help of `donor`, which may be NULL. Fails if a required file is
  * not available, or if the donor's CA does not fit the data. */
-int files_plan_with(struct files_plan *p, const struct source *donor, struct error *e);
+[[nodiscard]] int files_plan_with(struct files_plan *p, const struct source *donor, struct error *e);
 
 #endif

@@ -68,10 +68,10 @@ void recover_done(struct recover *x);
 /* The following functions return 0, or a negative errno with *e. */
 /* Selects the source and makes a test restore. A snapshot is checked on its own, so this works on any
  * machine. */
-int recover_check(struct recover *x, struct error *e);
+[[nodiscard]] int recover_check(struct recover *x, struct error *e);
 /* Plans the recovery. The caller holds phase_lock() from this call until recover_run() returns. */
-int recover_plan(struct recover *x, struct error *e);
-int recover_run(struct recover *x, struct error *e);
+[[nodiscard]] int recover_plan(struct recover *x, struct error *e);
+[[nodiscard]] int recover_run(struct recover *x, struct error *e);
 
 /* Tells whether an interrupted recovery waits to be resumed. */
 bool recover_is_unfinished(const char *root, const struct config *c);

@@ -25,7 +25,7 @@ struct recover_journal {
 };
 /* Parses a journal; a pure function. Returns 0, -EBADMSG or -EPROTO. */
 int recover_journal_parse(const char *text, size_t size, struct recover_journal *ret);
-int recover_journal_load(const char *root, struct recover_journal *ret, struct error *e);
-int recover_journal_store(const char *root, const struct recover_journal *j, struct error *e);
+[[nodiscard]] int recover_journal_load(const char *root, struct recover_journal *ret, struct error *e);
+[[nodiscard]] int recover_journal_store(const char *root, const struct recover_journal *j, struct error *e);
 
 #endif

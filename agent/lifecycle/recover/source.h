@@ -38,19 +38,20 @@ DEFINE_CLEANUP(struct source *, source_free)
 
 /* Reads a snapshot or a backup, which may be compressed. `key` decrypts an encrypted snapshot; it may be
  * NULL. */
-int source_from_file(const char *path, const uint8_t *key, struct source **ret, struct error *e);
+[[nodiscard]] int source_from_file(const char *path, const uint8_t *key, struct source **ret,
+                                   struct error *e);
 /* Reads a member's database. A member that is serving can send it even without a quorum. A member that
  * started without a quorum does not serve and writes nothing. In that case, or if `client` is NULL, the
  * file in its data directory is read instead. */
-int source_from_member(const struct etcd_client *client, const char *data_dir, struct source **ret,
-                       struct error *e);
+[[nodiscard]] int source_from_member(const struct etcd_client *client, const char *data_dir,
+                                     struct source **ret, struct error *e);
 /* Returns the snapshot's file with this path, or NULL. */
 const struct source_file *source_file(const struct source *s, const char *path);
 /* Tells whether a CORRUPT alarm names the member that wrote this database. */
 bool source_is_corrupt(const struct source *s);
 /* Describes an errno that a walk over s->db returned. */
-int source_read_failed(const struct source *s, int r, struct error *e);
+[[nodiscard]] int source_read_failed(const struct source *s, int r, struct error *e);
 /* Writes the new database into a scratch file, reads it again, and compares each key. */
-int source_try(const struct source *s, struct error *e);
+[[nodiscard]] int source_try(const struct source *s, struct error *e);
 
 #endif

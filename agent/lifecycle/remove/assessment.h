@@ -18,10 +18,10 @@ struct evacuation_state {
         char pod[SURVEY_NAMESPACE_SIZE + SURVEY_NAME_SIZE]; /* one of them */
 };
 /* Changes nothing. Probes the machine only if it has pods, and is not `known_alive`. */
-int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct evacuation_state *ret,
-                      struct error *e);
+[[nodiscard]] int evacuation_assess(struct kube *k, const char *node, bool known_alive,
+                                    struct evacuation_state *ret, struct error *e);
 /* Fails, with the remedy, if nothing can stop the pods. Pure. */
-int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e);
+[[nodiscard]] int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e);
 
 /* Formats the sentences to append to a message about the drain, or "" if the node is ready. */
 enum { EVACUATION_ADVICE_SIZE = 400 };

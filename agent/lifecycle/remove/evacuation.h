@@ -14,8 +14,8 @@ struct evacuation_options {
         bool no_eviction;
 };
 /* Parses --timeout and --application-timeout, which may be NULL. Pure. */
-int evacuation_parse_timeouts(const char *drain, const char *applications, struct evacuation_options *ret,
-                              struct error *e);
+[[nodiscard]] int evacuation_parse_timeouts(const char *drain, const char *applications,
+                                            struct evacuation_options *ret, struct error *e);
 
 struct evacuation {
         struct kube *kube;
@@ -29,6 +29,6 @@ struct evacuation {
 };
 /* Follows agent/lifecycle/drain/sequence.h. The node stays cordoned, unless the drain times out or is
  * interrupted by SIGINT, SIGTERM or SIGHUP. Such a signal is delivered after the cleanup. */
-int evacuation_run(const struct evacuation *x, struct error *e);
+[[nodiscard]] int evacuation_run(const struct evacuation *x, struct error *e);
 
 #endif

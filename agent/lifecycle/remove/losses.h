@@ -14,8 +14,8 @@ void losses_done(struct losses *l);
 
 /* Lists what the deletion of the Node would cost, if `need` is EVACUATION_SILENT, or a drain that evicts the
  * pods without a controller, if it is EVACUATION_DRAIN. Otherwise no pod runs, and nothing is lost. */
-int losses_read(struct kube *k, const char *node, enum evacuation_need need, struct losses *ret,
-                struct error *e);
+[[nodiscard]] int losses_read(struct kube *k, const char *node, enum evacuation_need need, struct losses *ret,
+                              struct error *e);
 /* Names the losses on standard error. Returns true if the operator must confirm them. */
 bool losses_warn(const struct losses *l, const char *node);
 
@@ -26,8 +26,9 @@ bool losses_warn(const struct losses *l, const char *node);
 char *losses_consent(const struct losses *l, bool yes);
 /* Fails with -ECANCELED if the consent lacks one of the losses, or with -EAGAIN if they are unknown. The
  * message has no remedy. Pure. */
-int losses_check(const struct losses *l, const char *consent, const char *node, struct error *e);
+[[nodiscard]] int losses_check(const struct losses *l, const char *consent, const char *node,
+                               struct error *e);
 /* Combines losses_read() and losses_check() for a round of a drain. */
-int losses_check_drain(struct kube *k, const char *consent, const char *node, struct error *e);
+[[nodiscard]] int losses_check_drain(struct kube *k, const char *consent, const char *node, struct error *e);
 
 #endif

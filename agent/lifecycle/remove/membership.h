@@ -29,8 +29,8 @@ struct membership {
 };
 
 /* Reads the membership, blocking for a few seconds. Errors are as in agent/base/clients/etcd.h. */
-int membership_read(const struct config *c, const struct etcd_client *client, struct membership *ret,
-                    struct error *e);
+[[nodiscard]] int membership_read(const struct config *c, const struct etcd_client *client,
+                                  struct membership *ret, struct error *e);
 
 /* ---- membership_check.c: pure ---- */
 
@@ -48,14 +48,15 @@ struct membership_count membership_count(const struct membership *all,
                                          const struct membership_master *without);
 
 /* Returns 0 if a majority of the masters confirms the membership, or -EBUSY with the remedy in *e. */
-int membership_check_agreed(const struct membership *all, struct error *e);
+[[nodiscard]] int membership_check_agreed(const struct membership *all, struct error *e);
 /* Return 0, or -EBUSY with the reason and the remedy in *e. `old` is NULL if the master is no longer a
  * member. */
-int membership_may_remove(const struct membership *all, const struct membership_master *old, struct error *e);
-int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,
-                           struct error *e);
+[[nodiscard]] int membership_may_remove(const struct membership *all, const struct membership_master *old,
+                                        struct error *e);
+[[nodiscard]] int membership_may_replace(const struct membership *all, const struct membership_master *old,
+                                         bool destroyed, struct error *e);
 /* Does the same for a machine whose join is unfinished, so its agent and its API server do not count. */
-int membership_may_undo_join(const struct membership *all, const struct membership_master *self,
-                             struct error *e);
+[[nodiscard]] int membership_may_undo_join(const struct membership *all, const struct membership_master *self,
+                                           struct error *e);
 
 #endif

@@ -8,20 +8,21 @@
 #include "agent/lifecycle/maintenance/lock_record.h"
 
 /* Reads the lock record and its revision. Both are zero if there is no record. */
-int peer_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
-                   struct error *e);
+[[nodiscard]] int peer_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
+                                 struct error *e);
 /* Reads who holds the lock and what it may stop. Returns 1 if ret->node holds it, or 0 if it is free. */
-int peer_lock_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e);
+[[nodiscard]] int peer_lock_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e);
 /* Does the same through this machine's etcd client, and returns only the name in `out`. */
-int peer_lock_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size,
-                          struct error *e);
+[[nodiscard]] int peer_lock_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size,
+                                        struct error *e);
 
 /* Releases the lock if `node` holds it for `step`, and then returns 1. A NULL step stands for any, and also
  * drops the node's failed changes. */
-int peer_lock_release(const struct etcd_client *c, const char *node, const char *step, struct error *e);
+[[nodiscard]] int peer_lock_release(const struct etcd_client *c, const char *node, const char *step,
+                                    struct error *e);
 /* Deletes the state of a master that is no longer a member: its lock, its failed changes, its maintenance
  * status and its certificate status. Another master's lock is kept. Idempotent. Returns 1 if that master
  * held the lock, or 0. */
-int peer_lock_forget(const struct etcd_client *c, const char *node, struct error *e);
+[[nodiscard]] int peer_lock_forget(const struct etcd_client *c, const char *node, struct error *e);
 
 #endif

@@ -30,27 +30,30 @@ struct removal {
 
 /* Reads the state without changing anything. `endpoint` is as in reconcile_init(). Without a quorum, only
  * the membership is filled. */
-int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
+[[nodiscard]] int removal_probe(struct removal *r, const struct config *c, const char *endpoint,
+                                struct error *e);
 /* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to);
 /* Returns -EBUSY with *e if another master holds the lock. */
-int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
+[[nodiscard]] int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
 /* Acquires the lock in the name of `old`. Returns -EBUSY if the lock has changed since the probe. */
-int removal_acquire_lock(struct removal *r, const struct master_ref *old, const char *step, struct error *e);
+[[nodiscard]] int removal_acquire_lock(struct removal *r, const struct master_ref *old, const char *step,
+                                       struct error *e);
 
 /* Pass the answer to `master replace` on to the join that removes the master. *ret is malloc'ed, and is "" if
  * there is none. */
-int removal_store_consent(const struct removal *r, const struct master_ref *old, const char *consent,
-                          struct error *e);
-int removal_load_consent(const struct removal *r, const struct master_ref *old, char **ret, struct error *e);
+[[nodiscard]] int removal_store_consent(const struct removal *r, const struct master_ref *old,
+                                        const char *consent, struct error *e);
+[[nodiscard]] int removal_load_consent(const struct removal *r, const struct master_ref *old, char **ret,
+                                       struct error *e);
 
 /* Removes the master from the VIP's member list, then from etcd. The caller has checked the membership.
  * -EBUSY means that nothing was changed, because another master holds the lock or has held it since the
  * probe. */
-int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e);
+[[nodiscard]] int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e);
 /* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
-int removal_clean(struct removal *r, const struct master_ref *old, struct error *e);
+[[nodiscard]] int removal_clean(struct removal *r, const struct master_ref *old, struct error *e);
 /* Calls removal_clean(), rotates the VIP key, and releases the lock. */
-int removal_finish(struct removal *r, const struct master_ref *old, struct error *e);
+[[nodiscard]] int removal_finish(struct removal *r, const struct master_ref *old, struct error *e);
 
 #endif

@@ -8,6 +8,6 @@
 
 #include "agent/setup/join/context.h"
 
-int replace_master(struct join *j, const struct master_ref *old, bool joined, struct error *e);
+[[nodiscard]] int replace_master(struct join *j, const struct master_ref *old, bool joined, struct error *e);
 
 #endif

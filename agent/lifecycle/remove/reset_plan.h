@@ -27,7 +27,7 @@ void reset_plan_save_snapshot(struct reset *r, const struct reset_plan *p);
 
 /* Returns true, with the reason and the remedy in *why, if the others cannot keep a quorum of etcd or of the
  * VIP without `own`. `lock_holder` may stop its etcd at any time, and may be NULL. Pure. */
-bool reset_breaks_quorum(const struct membership *all, const struct membership_master *own,
-                         const struct membership_master *lock_holder, struct error *why);
+[[nodiscard]] bool reset_breaks_quorum(const struct membership *all, const struct membership_master *own,
+                                       const struct membership_master *lock_holder, struct error *why);
 
 #endif

@@ -6,6 +6,6 @@
 #include "agent/setup/join/context.h"
 
 /* Blocks for a few probes. Returns 0, or a negative errno with the remedy in *e. */
-int undo_check(const struct join *j, struct error *e);
+[[nodiscard]] int undo_check(const struct join *j, struct error *e);
 
 #endif

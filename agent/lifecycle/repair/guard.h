@@ -11,6 +11,6 @@
 
 /* Runs triarch-etcd-guard.service. Returns 0 once there is nothing to watch, or a negative errno with *e if
  * the manifest needs the flag and cannot be changed. */
-int etcd_guard_run(struct error *e);
+[[nodiscard]] int etcd_guard_run(struct error *e);
 
 #endif

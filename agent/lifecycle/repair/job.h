@@ -22,9 +22,9 @@ bool repair_is_needed(struct repair_facts *ret);
 /* Returns the value for repair_facts.stopped. */
 const char *repair_stopped_unit(const struct config *c);
 /* Collects all facts without changing anything. Fails if no repair could work on this machine. */
-int repair_probe(struct repair *x, struct error *e);
+[[nodiscard]] int repair_probe(struct repair *x, struct error *e);
 /* Decides, and then begins or completes a repair. Prints its progress to standard output. */
-int repair_run(struct repair *x, enum repair_mode mode, struct error *e);
+[[nodiscard]] int repair_run(struct repair *x, enum repair_mode mode, struct error *e);
 /* Starts triarch-repair.service if a repair is enabled and needed. Call it repeatedly with the same *due_us,
  * which is initially 0. */
 void repair_wake(uint64_t *due_us);

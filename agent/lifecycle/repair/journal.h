@@ -16,8 +16,8 @@ struct repair_journal {
 };
 
 /* *ret is all zero if there has been no repair. */
-int repair_journal_load(struct repair_journal *ret, struct error *e);
-int repair_journal_store(const struct repair_journal *j, struct error *e);
+[[nodiscard]] int repair_journal_load(struct repair_journal *ret, struct error *e);
+[[nodiscard]] int repair_journal_store(const struct repair_journal *j, struct error *e);
 void repair_journal_remove(const char *root);
 /* Tells whether a repair has begun and is not complete. An unreadable journal counts as none. */
 bool repair_is_open(void);

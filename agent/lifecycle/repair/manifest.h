@@ -9,10 +9,10 @@
  * malloc'ed, or NULL if the flags would not take effect. Pure. */
 char *repair_manifest_edit(const char *text, const char *initial_cluster);
 /* Fails if this machine's manifest cannot be edited. */
-int repair_manifest_check(struct error *e);
+[[nodiscard]] int repair_manifest_check(struct error *e);
 /* Edits this machine's manifest, also while it is hidden. */
-int repair_manifest_set(const char *initial_cluster, struct error *e);
+[[nodiscard]] int repair_manifest_set(const char *initial_cluster, struct error *e);
 /* Removes the temporary flags, and adds ETCD_GUARD_FLAG if the manifest lacks it. */
-int repair_manifest_guard(struct error *e);
+[[nodiscard]] int repair_manifest_guard(struct error *e);
 
 #endif

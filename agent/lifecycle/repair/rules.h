@@ -54,7 +54,8 @@ enum repair_verdict {
         REPAIR_NEEDS_COMMAND, /* only for REPAIR_AUTOMATIC */
 };
 /* Sets *why to the reason and the remedy, unless the repair is allowed. */
-enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode mode, struct error *why);
+[[nodiscard]] enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode mode,
+                                                struct error *why);
 
 const char *repair_damage_name(const struct repair_facts *f); /* "damaged", "missing" or "wrong" */
 /* Returns the member that has this machine's name or node IP, or NULL. */

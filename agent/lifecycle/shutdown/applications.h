@@ -24,9 +24,9 @@ enum shutdown_progress {
 /* Deletes the pods that are next. Returns an enum shutdown_progress, or a negative errno with *e. The pods
  * of a node that lacks the taint keep running. A long step ends early if the record in `etcd` shows a
  * cancellation. */
-int shutdown_applications_step(struct shutdown_applications *a, struct kube *k,
-                               const struct etcd_client *etcd, const json_t *nodes,
-                               const struct waiting *deadline, struct error *e);
+[[nodiscard]] int shutdown_applications_step(struct shutdown_applications *a, struct kube *k,
+                                             const struct etcd_client *etcd, const json_t *nodes,
+                                             const struct waiting *deadline, struct error *e);
 /* Prints the pods that were still running in the last step, each with the reason. */
 void shutdown_applications_report(const struct shutdown_applications *a);
 

@@ -20,10 +20,11 @@ struct shutdown_node { /* borrows from the Node */
 };
 struct shutdown_node shutdown_node_of(const json_t *object);
 
-int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e);
+[[nodiscard]] int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e);
 /* Sets the taint to `value`, or removes it if that is NULL. Returns -EBUSY if the Node's taints have changed.
  */
-int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const char *value, struct error *e);
+[[nodiscard]] int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const char *value,
+                                      struct error *e);
 
 struct shutdown_census {
         size_t tainted;

@@ -19,16 +19,16 @@ void shutdown_providers_done(struct shutdown_providers *p);
 /* The discovery has three steps. Errors are as in agent/base/clients/kube.h.
  *
  * Replaces *p with all that does not depend on the pods, and prints a warning for a webhook that is down. */
-int shutdown_providers_begin(struct shutdown_providers *p, struct kube *k, struct error *e);
+[[nodiscard]] int shutdown_providers_begin(struct shutdown_providers *p, struct kube *k, struct error *e);
 /* Sets `mounts` and `has_claim` from the Pod, and notes the servers of its volumes. Returns 0 or -ENOMEM.
  * Pure. */
 int shutdown_providers_inspect(struct shutdown_providers *p, struct shutdown_pod *pod, const json_t *object);
 /* Fills p->storage, once all pods are inspected. */
-int shutdown_providers_finish(struct shutdown_providers *p, struct kube *k, struct shutdown_pods pods,
-                              struct error *e);
+[[nodiscard]] int shutdown_providers_finish(struct shutdown_providers *p, struct kube *k,
+                                            struct shutdown_pods pods, struct error *e);
 
 /* Adds the host of a volume's NFS, SMB or iSCSI server, if it has one, to the keys of `servers`. Pure. */
-int shutdown_servers_add(json_t *servers, const json_t *volume, struct error *e);
+[[nodiscard]] int shutdown_servers_add(json_t *servers, const json_t *volume, struct error *e);
 /* Checks whether one of those hosts is an address or a DNS name of the Service. Pure. */
 bool shutdown_servers_have(json_t *servers, const json_t *service);
 

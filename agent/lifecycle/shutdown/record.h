@@ -18,17 +18,20 @@ struct shutdown_record {
         uint64_t revision; /* 0: the key is missing */
 };
 
-int shutdown_record_load(const struct etcd_client *c, struct shutdown_record *ret, struct error *e);
+[[nodiscard]] int shutdown_record_load(const struct etcd_client *c, struct shutdown_record *ret,
+                                       struct error *e);
 /* Changes the state if the record is still `old`, and returns -EBUSY otherwise. */
-int shutdown_record_change(const struct etcd_client *c, const struct shutdown_record *old,
-                           enum shutdown_state state, struct error *e);
+[[nodiscard]] int shutdown_record_change(const struct etcd_client *c, const struct shutdown_record *old,
+                                         enum shutdown_state state, struct error *e);
 /* Changes the state, whatever it is. */
-int shutdown_record_set(const struct etcd_client *c, enum shutdown_state state, struct error *e);
+[[nodiscard]] int shutdown_record_set(const struct etcd_client *c, enum shutdown_state state,
+                                      struct error *e);
 
 /* These begin and end the pause. Both leave a pause of the operator in place. */
-int shutdown_pause(const struct etcd_client *c, struct error *e);
-int shutdown_unpause(const struct etcd_client *c, struct error *e);
+[[nodiscard]] int shutdown_pause(const struct etcd_client *c, struct error *e);
+[[nodiscard]] int shutdown_unpause(const struct etcd_client *c, struct error *e);
 /* Loads the record, and returns -ECANCELED unless the cluster is stopping or stopped. */
-int shutdown_record_load_active(const struct etcd_client *etcd, struct shutdown_record *ret, struct error *e);
+[[nodiscard]] int shutdown_record_load_active(const struct etcd_client *etcd, struct shutdown_record *ret,
+                                              struct error *e);
 
 #endif

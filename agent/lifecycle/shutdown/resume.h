@@ -35,6 +35,6 @@ unsigned shutdown_watch_step(struct shutdown_watch *w, const struct config *c,
 
 /* Resumes now. Returns the number of nodes that stay tainted until they are ready, or a negative errno with
  * *e. */
-int shutdown_resume(struct kube *k, const struct etcd_client *etcd, struct error *e);
+[[nodiscard]] int shutdown_resume(struct kube *k, const struct etcd_client *etcd, struct error *e);
 
 #endif

@@ -13,8 +13,8 @@
 void shutdown_warn_about_rollout(const struct config *c);
 /* Returns 0 if the snapshot is saved and the applications have stopped, or a negative errno with *e. An error
  * undoes nothing. The requests that are in progress at the timeout can add a few seconds. */
-int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e);
+[[nodiscard]] int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e);
 /* Lets the applications start again. Returns 0, also if the cluster is not shut down. */
-int shutdown_cancel(const struct config *c, uint64_t timeout_us, struct error *e);
+[[nodiscard]] int shutdown_cancel(const struct config *c, uint64_t timeout_us, struct error *e);
 
 #endif

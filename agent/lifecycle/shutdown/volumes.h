@@ -15,7 +15,7 @@ void shutdown_volumes_done(struct shutdown_volumes *v);
 
 /* Checks whether a ready node has a volume in use that none of its pods needs. Returns an enum
  * shutdown_progress, or a negative errno with *e. */
-int shutdown_volumes_check(struct kube *k, struct shutdown_volumes *v, const struct waiting *limit,
-                           struct error *e);
+[[nodiscard]] int shutdown_volumes_check(struct kube *k, struct shutdown_volumes *v,
+                                         const struct waiting *limit, struct error *e);
 
 #endif

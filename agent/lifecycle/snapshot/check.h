@@ -38,8 +38,9 @@ int snapshot_check_end(struct snapshot_check *c);
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret);
 
 /* Reads and checks a whole file. Returns the same values as snapshot_read(), and fills in the verdict. */
-int snapshot_check_file(const char *path, const uint8_t *key, struct snapshot_verdict *ret, struct error *e);
-int snapshot_check_memory(const void *data, size_t size, const char *name, struct snapshot_verdict *ret,
-                          struct error *e);
+[[nodiscard]] int snapshot_check_file(const char *path, const uint8_t *key, struct snapshot_verdict *ret,
+                                      struct error *e);
+[[nodiscard]] int snapshot_check_memory(const void *data, size_t size, const char *name,
+                                        struct snapshot_verdict *ret, struct error *e);
 
 #endif

@@ -19,21 +19,21 @@ bool snapshot_exists(const char *root, const struct config *c);
  * machine takes no snapshots, or a negative errno with *e. A snapshot that is not good is saved and copied,
  * but is an error. After an error, ret->file is set if the snapshot itself was saved, and ret->copy if the
  * copy was. Records the outcome (outcome.h). */
-int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
-                   const char **ret_why, struct error *e);
+[[nodiscard]] int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn,
+                                 struct snapshot_day *ret, const char **ret_why, struct error *e);
 /* Does the same in a separate series, so that a day of power failures does not replace a week of snapshots.
  */
-int snapshot_for_shutdown(const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
-                          const char **ret_why, struct error *e);
+[[nodiscard]] int snapshot_for_shutdown(const struct config *c, snapshot_warn_fn warn,
+                                        struct snapshot_day *ret, const char **ret_why, struct error *e);
 /* Takes an additional snapshot in the same directory, without a copy and without deleting good snapshots.
  * Waits up to a minute for another one. Returns 0, or a negative errno with *e. If the snapshot is not good,
  * that is only passed to `warn`. */
-int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,
-                         struct snapshot_day *ret, struct error *e);
+[[nodiscard]] int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,
+                                       struct snapshot_day *ret, struct error *e);
 /* Does the same for the current stage of a rollout. The snapshot from before an upgrade is kept longer, and
  * gets a copy. A share that fails or hangs causes only a warning, and the next daily run adds the copy.
  * Fails if the data is doubtful or its keys do not decrypt it, because a rollback could not use it. */
-int snapshot_for_rollout(const char *root, const struct config *c, const struct record *rec,
-                         snapshot_warn_fn warn, struct snapshot_day *ret, struct error *e);
+[[nodiscard]] int snapshot_for_rollout(const char *root, const struct config *c, const struct record *rec,
+                                       snapshot_warn_fn warn, struct snapshot_day *ret, struct error *e);
 
 #endif

@@ -17,11 +17,11 @@ typedef void (*snapshot_warn_fn)(const char *path, const char *text);
 
 /* Collects the files. Calls `warn` for each path that is omitted; `text` continues a sentence that begins
  * with the path. */
-int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_fn warn,
-                        struct snapshot_files *ret, struct error *e);
+[[nodiscard]] int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_fn warn,
+                                      struct snapshot_files *ret, struct error *e);
 void snapshot_files_done(struct snapshot_files *f);
 /* Fails with -EAGAIN while a manifest is hidden for a restart, as snapshot_files_find() does. */
-int snapshot_files_check_restarts(const char *root, struct error *e);
+[[nodiscard]] int snapshot_files_check_restarts(const char *root, struct error *e);
 
 struct static_pod;
 /* Translates a path in the container to the host path, using the longest matching mount. Returns false if

@@ -28,13 +28,13 @@ struct snapshot_out { /* zero-initialize; the fields are private */
         int failed; /* the first errno */
 };
 
-int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, struct error *e);
+[[nodiscard]] int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, struct error *e);
 /* Writes data. Returns 0, or a negative errno that snapshot_out_error() describes. */
 int snapshot_out_write(struct snapshot_out *o, const void *data, size_t size);
 int snapshot_out_error(const struct snapshot_out *o, struct error *e);
 /* Changes the name that the file will get in its directory. `name` is borrowed. */
 void snapshot_out_rename(struct snapshot_out *o, const char *name);
-int snapshot_out_end(struct snapshot_out *o, struct error *e);
+[[nodiscard]] int snapshot_out_end(struct snapshot_out *o, struct error *e);
 /* Releases the stream. Removes the file unless snapshot_out_end() has completed it. */
 void snapshot_out_done(struct snapshot_out *o);
 

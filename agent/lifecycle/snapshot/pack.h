@@ -67,13 +67,13 @@ DEFINE_CLEANUP(struct snapshot_sums *, snapshot_sums_free)
 bool snapshot_name_valid(const char *name);
 
 struct snapshot_pack;
-int snapshot_pack_new(struct snapshot_out *out, struct snapshot_pack **ret, struct error *e);
-int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t size, unsigned mode,
-                         time_t mtime, struct error *e);
+[[nodiscard]] int snapshot_pack_new(struct snapshot_out *out, struct snapshot_pack **ret, struct error *e);
+[[nodiscard]] int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t size,
+                                       unsigned mode, time_t mtime, struct error *e);
 /* Appends data to the current member. The calls must add up to the size given to snapshot_pack_member(). */
-int snapshot_pack_data(struct snapshot_pack *p, const void *data, size_t size, struct error *e);
+[[nodiscard]] int snapshot_pack_data(struct snapshot_pack *p, const void *data, size_t size, struct error *e);
 /* Writes the checksums and closes the archive. The caller then calls snapshot_out_end(). */
-int snapshot_pack_end(struct snapshot_pack *p, struct error *e);
+[[nodiscard]] int snapshot_pack_end(struct snapshot_pack *p, struct error *e);
 void snapshot_pack_free(struct snapshot_pack *p);
 DEFINE_CLEANUP(struct snapshot_pack *, snapshot_pack_free)
 

@@ -21,14 +21,15 @@ struct snapshot_visit {
 /* Reads a snapshot. `key` is the private key for an encrypted snapshot, or NULL. Returns 0 if the file is
  * complete, unmodified and in a known format. Otherwise returns a negative errno with *e: -EBADMSG if the
  * file is truncated, modified or not a snapshot, and -EACCES if it is encrypted and `key` does not match. */
-int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e);
+[[nodiscard]] int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit,
+                                struct error *e);
 /* Reads a snapshot from memory, like snapshot_read(). `name` is the file name for messages. */
-int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
-                         const struct snapshot_visit *visit, struct error *e);
+[[nodiscard]] int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
+                                       const struct snapshot_visit *visit, struct error *e);
 
 /* Decrypts a snapshot and writes the plaintext to `out` unchanged. Returns 0, or the errors of
  * snapshot_read(). */
-int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct snapshot_out *out,
-                    struct error *e);
+[[nodiscard]] int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE],
+                                  struct snapshot_out *out, struct error *e);
 
 #endif

@@ -22,7 +22,7 @@ struct snapshot_run {
 
 /* Writes the encrypted copy: from the local file, or directly from etcd if there is none. A daily run also
  * adds a missing copy of the snapshot from before an upgrade. Updates and stores the loaded x->outcome. */
-int snapshot_copy(struct snapshot_run *x, struct error *e);
+[[nodiscard]] int snapshot_copy(struct snapshot_run *x, struct error *e);
 /* Copies the local file, but gives up after a time. Only warns about a failure, and records it. */
 void snapshot_copy_within(struct snapshot_run *x, uint64_t limit_us);
 

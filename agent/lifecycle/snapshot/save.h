@@ -16,9 +16,11 @@ struct snapshot_job {
 /* Saves a snapshot, also without a quorum. Returns 0 once the file is complete and synced, whatever the
  * verdict in *ret, because it may be the last copy of the data. On a negative errno with *e, no file is left
  * behind. */
-int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e);
+[[nodiscard]] int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret,
+                                struct error *e);
 /* Does the same for a path from snapshot_store_name(), but the file gets the name of snapshot_store_mark().
  */
-int snapshot_save_marked(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e);
+[[nodiscard]] int snapshot_save_marked(const struct snapshot_job *job, struct snapshot_verdict *ret,
+                                       struct error *e);
 
 #endif

@@ -66,17 +66,19 @@ void snapshot_store_mark(char path[PATH_MAX], enum snapshot_grade grade);
 int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out[PATH_MAX]);
 /* Lists the snapshots of all series. If s->prefix is NULL, lists those of all nodes, encrypted or not. A
  * missing directory gives an empty list. */
-int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *ret, struct error *e);
+[[nodiscard]] int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *ret,
+                                      struct error *e);
 /* Lists them in the order of deletion (retention.h), without the new snapshot of `now_s`. */
-int snapshot_store_rank(const struct snapshot_store *s, int64_t now_s, struct snapshot_list *ret,
-                        struct error *e);
+[[nodiscard]] int snapshot_store_rank(const struct snapshot_store *s, int64_t now_s,
+                                      struct snapshot_list *ret, struct error *e);
 /* Deletes snapshots until `need` bytes fit, but neither the newest nor a pinned one. If that cannot free
  * enough space, deletes nothing and returns -ENOSPC. Otherwise returns how many had not expired yet, without
  * the failed ones and those whose day has another. */
-int snapshot_store_make_room(const struct snapshot_store *s, int64_t now_s, uint64_t need, struct error *e);
+[[nodiscard]] int snapshot_store_make_room(const struct snapshot_store *s, int64_t now_s, uint64_t need,
+                                           struct error *e);
 /* Deletes what snapshot_retention_surplus() counts, after the snapshot of `now_s` was saved. */
-int snapshot_store_prune(const struct snapshot_store *s, int64_t now_s, int64_t excess, uint64_t allowance,
-                         struct error *e);
+[[nodiscard]] int snapshot_store_prune(const struct snapshot_store *s, int64_t now_s, int64_t excess,
+                                       uint64_t allowance, struct error *e);
 /* Removes the temporary files that killed writers have left behind. */
 void snapshot_store_sweep(const struct snapshot_store *s);
 

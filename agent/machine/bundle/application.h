@@ -18,12 +18,13 @@ struct application {             /* starts as zeros. Valid image names are as th
 void application_done(struct application *a);
 
 /* Adds an image from the command line. */
-int application_add_image(struct application *a, const char *name, struct error *e);
+[[nodiscard]] int application_add_image(struct application *a, const char *name, struct error *e);
 /* Adds the images that the manifests name, except those that match a->skipped. Pure. */
-int application_add_manifests(struct application *a, const struct manifest_set *set, struct error *e);
+[[nodiscard]] int application_add_manifests(struct application *a, const struct manifest_set *set,
+                                            struct error *e);
 
 /* Sets b->application_images to those of the application's images that b->images lists. */
-int application_mark(const struct application *a, struct bundle *b, struct error *e);
+[[nodiscard]] int application_mark(const struct application *a, struct bundle *b, struct error *e);
 /* Tests whether an image of the bundle is for all nodes. `cluster` lists the cluster's own images. Their
  * other versions, such as an intermediate etcd, count only if the application names them. */
 bool application_has_image(const struct bundle *b, const struct str_list *cluster, const char *name);

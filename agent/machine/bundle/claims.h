@@ -11,10 +11,10 @@
 #include "agent/machine/runtime/image_archive.h"
 
 /* Checks one file of the bundle, and reads only as much as it needs. */
-int claims_check_file(const struct bundle *b, const struct bundle_file *f, struct block_source *content,
-                      struct error *e);
+[[nodiscard]] int claims_check_file(const struct bundle *b, const struct bundle_file *f,
+                                    struct block_source *content, struct error *e);
 /* Checks all files of a stored bundle. */
-int claims_check_store(const struct bundle *b, const struct store *s, struct error *e);
+[[nodiscard]] int claims_check_store(const struct bundle *b, const struct store *s, struct error *e);
 /* Finds the version in the file of a kubelet or kubectl, without a vendor's suffix. Returns out, or NULL. */
 const char *claims_program_version(const char *path, char out[TMPL_VERSION_SIZE]);
 

@@ -19,7 +19,8 @@ struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if 
 
 /* Validates the options without downloading or writing anything. *ret has the versions that a download gets.
  */
-int bundle_recipe_check(const struct bundle_recipe *r, struct runtime_versions *ret, struct error *e);
+[[nodiscard]] int bundle_recipe_check(const struct bundle_recipe *r, struct runtime_versions *ret,
+                                      struct error *e);
 /* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it is unknown.
  */
 const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);
@@ -27,13 +28,13 @@ const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE])
 /* Adds a bundle with the Kubernetes version and the images of `c` to the store. After a failure, the store
  * keeps the downloads for the next attempt. `root` is "" or the --root directory. *ret needs bundle_done() in
  * every case. */
-int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
-                    const struct store *into, struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
+                                  const struct store *into, struct bundle *ret, struct error *e);
 /* Writes a bundle to a new file, with the directory FILE.partial as a temporary store. */
-int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
-                  struct error *e);
+[[nodiscard]] int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file,
+                                struct bundle *ret, struct error *e);
 /* Verifies the bundle in the file `from`, and writes a signed copy in the same way. */
-int bundle_create_signed(const char *from, const struct bundle_signer *signer, const char *file,
-                         struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_create_signed(const char *from, const struct bundle_signer *signer, const char *file,
+                                       struct bundle *ret, struct error *e);
 
 #endif

@@ -34,8 +34,8 @@ void digests_done(struct digests *d);
 /* Parses lines of the forms "DIGEST NAME" (sha256sum), "SHA256 (NAME) = DIGEST" (BSD, OpenSSL) and
  * "IMAGE@DIGEST". NAME is an image name, or a file's path or URL. A digest without a name in X.sha256 is that
  * of X. Blank lines and comments are skipped. *ret needs digests_done() in every case. */
-int digests_parse(const char *text, const char *file, struct digests *ret, struct error *e);
-int digests_load(const char *file, struct digests *ret, struct error *e);
+[[nodiscard]] int digests_parse(const char *text, const char *file, struct digests *ret, struct error *e);
+[[nodiscard]] int digests_load(const char *file, struct digests *ret, struct error *e);
 bool digests_find(const struct digests *d, const char *name, char ret[OCI_DIGEST]);
 /* Returns the newest release of a component that the lines name for this machine's architecture, or `least`
  * if none is newer. The result is borrowed. */
@@ -44,10 +44,10 @@ const char *digests_release(const struct digests *d, const char *component, cons
 /* Marks the lines with this digest as verified, whatever their names are. */
 void digests_confirm(struct digests *d, const char *actual);
 /* Does the same, but returns -EBADMSG if a line has another digest for the name. */
-int digests_verify(struct digests *d, const char *name, const char *actual, struct error *e);
-int digests_verify_file(struct digests *d, const char *path, struct error *e);
+[[nodiscard]] int digests_verify(struct digests *d, const char *name, const char *actual, struct error *e);
+[[nodiscard]] int digests_verify_file(struct digests *d, const char *path, struct error *e);
 /* Verifies the programs that the manifest lists. */
-int digests_verify_bundle(struct digests *d, const struct bundle *b, struct error *e);
+[[nodiscard]] int digests_verify_bundle(struct digests *d, const struct bundle *b, struct error *e);
 /* Prints a warning for each line that was not verified. `b` is NULL unless its images were compared. */
 void digests_warn_unused(const struct digests *d, const struct bundle *b);
 

@@ -19,13 +19,14 @@ struct download { /* all borrowed */
 
 /* Downloads the release file of a component into the store. `kubernetes` is the version for the kubelet and
  * kubectl. The operator's digests may select a newer release of any other component. */
-int download_program(const struct download *d, const char *component, const char *kubernetes,
-                     struct meter_item position, char ret_digest[OCI_DIGEST], struct error *e);
+[[nodiscard]] int download_program(const struct download *d, const char *component, const char *kubernetes,
+                                   struct meter_item position, char ret_digest[OCI_DIGEST], struct error *e);
 /* Returns 0 if a registry offers the image, or a negative errno with *e. */
-int download_find_image(const struct download *d, const struct config *c, const char *image, struct error *e);
+[[nodiscard]] int download_find_image(const struct download *d, const struct config *c, const char *image,
+                                      struct error *e);
 /* Downloads images for this machine's architecture, and writes them to a new image archive. The store keeps
  * their layers, so that a second attempt does not download them again. */
-int download_images(const struct download *d, const struct config *c, const struct str_list *images,
-                    const char *file, struct error *e);
+[[nodiscard]] int download_images(const struct download *d, const struct config *c,
+                                  const struct str_list *images, const char *file, struct error *e);
 
 #endif

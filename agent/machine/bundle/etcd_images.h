@@ -6,11 +6,11 @@
 #include "agent/base/config/settings.h"
 
 /* Adds another tag of the etcd image in the list, unless it is there, NULL or "". */
-int etcd_images_add(struct str_list *images, const char *tag, struct error *e);
+[[nodiscard]] int etcd_images_add(struct str_list *images, const char *tag, struct error *e);
 /* Adds the tag `after`, which etcd has after the upgrade, and any intermediate version before it. `after` is
  * NULL or "" if it is the one in `c`. */
-int etcd_images_add_upgrade(struct str_list *images, const struct config *c, const char *after,
-                            struct error *e);
+[[nodiscard]] int etcd_images_add_upgrade(struct str_list *images, const struct config *c, const char *after,
+                                          struct error *e);
 /* Guesses `after` for a configuration that does not show the running version. Returns NULL for the tag in
  * `c`, and prints a warning if an upgrade would not keep that tag. */
 const char *etcd_images_guess(const struct config *c);

@@ -24,8 +24,8 @@ bool bundle_is_served(const char *host, uint16_t port);
 /* Fetches the bundle with this Kubernetes version or ID. Returns 0; -ENOENT if the master does not have it;
  * -ENOEXEC if it is for another architecture; -EKEYREJECTED if the master or the signature is not trusted; or
  * another negative errno. *ret needs bundle_done() in every case. */
-int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
-                 struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_fetch(const struct bundle_peer *from, const char *version_or_id,
+                               const struct store *into, struct bundle *ret, struct error *e);
 
 /* Files that are requested over one connection. Each may depend on the content of the earlier ones. */
 struct fetch_queue {
@@ -36,7 +36,7 @@ struct fetch_queue {
         const char *name; /* for messages */
 };
 /* Fetches files by their digests, with the same results. */
-int bundle_fetch_files(const struct bundle_peer *from, const struct fetch_queue *files,
-                       const struct store *into, struct error *e);
+[[nodiscard]] int bundle_fetch_files(const struct bundle_peer *from, const struct fetch_queue *files,
+                                     const struct store *into, struct error *e);
 
 #endif

@@ -18,8 +18,8 @@ struct installed {
         json_t *record;
 };
 /* Loads the record, which is empty if the file is missing. *ret needs installed_done() in every case. */
-int installed_load(const char *root, struct installed *ret, struct error *e);
-int installed_save(const struct installed *x, struct error *e);
+[[nodiscard]] int installed_load(const char *root, struct installed *ret, struct error *e);
+[[nodiscard]] int installed_save(const struct installed *x, struct error *e);
 void installed_done(struct installed *x);
 
 /* Tests whether triarch installed the path, even if the operator has replaced the file since. */
@@ -34,14 +34,15 @@ const char *installed_path(const struct installed *x, const struct bundle_file *
  * ours. */
 int installed_is(const struct installed *x, const char *path, const struct bundle_file *f);
 /* Adds a file, and the directories that it needs, to the record in memory. */
-int installed_note(struct installed *x, const char *path, const struct bundle_file *f, struct error *e);
+[[nodiscard]] int installed_note(struct installed *x, const char *path, const struct bundle_file *f,
+                                 struct error *e);
 /* Copies a file from the store to a noted path, atomically. Returns 1 if it was written, 0 if it is already
  * there, or -ESTALE if the path has a file that is not ours. */
-int installed_put(const struct installed *x, const char *path, const struct bundle_file *f,
-                  const struct store *from, struct error *e);
+[[nodiscard]] int installed_put(const struct installed *x, const char *path, const struct bundle_file *f,
+                                const struct store *from, struct error *e);
 /* Removes our files, the directories that became empty, and the record. Calls `warn` for each file that is
  * not ours any more. Returns the number of files removed. */
-int installed_remove(const struct installed *x, void (*warn)(void *userdata, const char *text),
-                     void *userdata, struct error *e);
+[[nodiscard]] int installed_remove(const struct installed *x, void (*warn)(void *userdata, const char *text),
+                                   void *userdata, struct error *e);
 
 #endif

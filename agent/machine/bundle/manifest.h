@@ -73,14 +73,15 @@ void bundle_done(struct bundle *b);
 bool bundle_name_valid(const char *name);
 /* Parses a manifest. `what` names its origin in messages. Returns 0, or -EBADMSG with *e. *ret needs
  * bundle_done() in every case. */
-int bundle_parse(const char *text, size_t size, const char *what, struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_parse(const char *text, size_t size, const char *what, struct bundle *ret,
+                               struct error *e);
 /* Sets b->text and b->id from the other fields. */
-int bundle_render(struct bundle *b, struct error *e);
+[[nodiscard]] int bundle_render(struct bundle *b, struct error *e);
 /* Fails unless the bundle is for this machine's architecture. */
-int bundle_check_arch(const struct bundle *b, const char *what, struct error *e);
+[[nodiscard]] int bundle_check_arch(const struct bundle *b, const char *what, struct error *e);
 
 /* Sets b->manifests from the packed set. */
-int bundle_set_manifests(struct bundle *b, const void *data, size_t size, struct error *e);
+[[nodiscard]] int bundle_set_manifests(struct bundle *b, const void *data, size_t size, struct error *e);
 
 /* Finds a file. A NULL name matches the component's first file. Returns NULL if there is none. */
 const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name);

@@ -12,7 +12,7 @@ struct mirror {
         bool cn;
 };
 /* Parses the option's value, which may be NULL. Returns 0, or -EINVAL with *e. */
-int mirror_parse(const char *text, struct mirror *ret, struct error *e);
+[[nodiscard]] int mirror_parse(const char *text, struct mirror *ret, struct error *e);
 /* Formats the URL of a file whose original address is https://PLACE. `m` may be NULL. Returns out. */
 const char *mirror_file(const struct mirror *m, const char *place, char out[MIRROR_URL]);
 /* Formats "https://HOST/v2/REPOSITORY" for a full image name. `m` may be NULL. Returns out. */

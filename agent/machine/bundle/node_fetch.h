@@ -14,13 +14,13 @@ struct node_sources {
 
 /* These work like bundle_fetch() and bundle_fetch_files(). They begin with a random master, so that the
  * masters share the transfers, and return -ENOENT if none that is reachable has it. */
-int bundle_fetch_as_node(const struct node_sources *from, const char *version_or_id,
-                         const struct str_list *bundle_keys, const struct store *into, struct bundle *ret,
-                         struct error *e);
-int bundle_fetch_files_as_node(const struct node_sources *from, const struct fetch_queue *files,
-                               const struct store *into, struct error *e);
+[[nodiscard]] int bundle_fetch_as_node(const struct node_sources *from, const char *version_or_id,
+                                       const struct str_list *bundle_keys, const struct store *into,
+                                       struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_fetch_files_as_node(const struct node_sources *from, const struct fetch_queue *files,
+                                             const struct store *into, struct error *e);
 /* Fetches one file, unless it is stored. */
-int bundle_fetch_file_as_node(const struct node_sources *from, const struct bundle_file *file,
-                              const struct store *into, struct error *e);
+[[nodiscard]] int bundle_fetch_file_as_node(const struct node_sources *from, const struct bundle_file *file,
+                                            const struct store *into, struct error *e);
 
 #endif

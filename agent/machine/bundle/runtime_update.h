@@ -12,12 +12,12 @@ bool runtime_update_applies(const char *root);
 
 /* Gets the manifest of the bundle `id` into the machine's store, with the files that an update needs. Returns
  * their number. */
-int runtime_update_fetch(const struct node_sources *from, const char *id, const struct str_list *bundle_keys,
-                         struct error *e);
+[[nodiscard]] int runtime_update_fetch(const struct node_sources *from, const char *id,
+                                       const struct str_list *bundle_keys, struct error *e);
 /* Replaces the files with those of the stored bundle `id`, and adds each to ctx->checkpoint. Restarts
  * nothing. Returns the number of files. */
-int runtime_update_put(const struct phase_ctx *ctx, const char *id, struct error *e);
+[[nodiscard]] int runtime_update_put(const struct phase_ctx *ctx, const char *id, struct error *e);
 /* Verifies that the restarted runtime can start a pod, and that the plugins run. */
-int runtime_update_verify(const struct config *c, struct error *e);
+[[nodiscard]] int runtime_update_verify(const struct config *c, struct error *e);
 
 #endif

@@ -7,6 +7,6 @@
 #include "agent/base/common/error.h"
 
 /* Serves the connected socket `fd` until the client closes it. Returns 0, or a negative errno with *e. */
-int bundle_serve(const char *root, int fd, struct error *e);
+[[nodiscard]] int bundle_serve(const char *root, int fd, struct error *e);
 
 #endif

@@ -22,15 +22,16 @@ static inline void bundle_signer_done(struct bundle_signer *s) {
 }
 
 /* Adds a signature and keeps those of other keys. The bundle gets a new ID. */
-int bundle_sign(struct bundle *b, const struct bundle_signer *signer, struct error *e);
+[[nodiscard]] int bundle_sign(struct bundle *b, const struct bundle_signer *signer, struct error *e);
 size_t bundle_count_signatures(const struct bundle *b);
 /* Fails with -EKEYREJECTED if any signature does not match the contents. This needs no trusted key, and so
  * cannot notice that a signature was removed or replaced. */
-int bundle_check_unaltered(const struct bundle *b, const char *file, struct error *e);
+[[nodiscard]] int bundle_check_unaltered(const struct bundle *b, const char *file, struct error *e);
 /* Returns the first of the keys that has signed the bundle, or NULL. */
 const char *bundle_signed_by(const struct bundle *b, const struct str_list *keys);
 /* Returns 0 if there are no keys or one has signed the bundle, or else -EKEYREJECTED with *e. `file` is NULL
  * for a bundle from a store, which has another remedy. */
-int bundle_verify(const struct bundle *b, const struct str_list *keys, const char *file, struct error *e);
+[[nodiscard]] int bundle_verify(const struct bundle *b, const struct str_list *keys, const char *file,
+                                struct error *e);
 
 #endif

@@ -26,11 +26,12 @@ static inline bool bundle_source_given(const struct bundle_source *s) {
 }
 
 /* Validates the options, and reads the file's manifest. Changes nothing. */
-int bundle_source_open(struct bundle_source *s, struct error *e);
+[[nodiscard]] int bundle_source_open(struct bundle_source *s, struct error *e);
 /* Fails if `c` has bundleKeys and none has signed the file. A download is never signed. */
-int bundle_source_verify(const struct bundle_source *s, const struct config *c, struct error *e);
+[[nodiscard]] int bundle_source_verify(const struct bundle_source *s, const struct config *c,
+                                       struct error *e);
 /* Also fails if the file is for another Kubernetes version. */
-int bundle_source_check(const struct bundle_source *s, const struct config *c, struct error *e);
+[[nodiscard]] int bundle_source_check(const struct bundle_source *s, const struct config *c, struct error *e);
 /* Warns if the bundle will not supply all images of `c`. */
 void bundle_source_warn(const struct bundle_source *s, const struct config *c);
 /* Loads the stored bundle that makes a download unnecessary. Returns false if there is none. *ret needs
@@ -39,14 +40,14 @@ bool bundle_source_is_stored(const struct bundle_source *s, const struct store *
                              struct bundle *ret);
 /* Adds the bundle to the machine's store, and loads its manifest from there. A download gets the version and
  * images of `c`. *ret needs bundle_done() in every case. */
-int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
-                        struct bundle *ret, struct error *e);
+[[nodiscard]] int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
+                                      struct bundle *ret, struct error *e);
 
 /* Works like images_load() for a bundle file with the manifest `b`. */
-int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
-                       const struct bundle *b, struct error *e);
+[[nodiscard]] int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
+                                     const struct bundle *b, struct error *e);
 
 /* The phase `install` of init. It stores and installs ctx->bundle, and does nothing if that is NULL. */
-int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e);
 
 #endif

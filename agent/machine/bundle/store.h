@@ -26,26 +26,27 @@ struct store {
         bool pending; /* store_commit() does not make the bundle the one of its version */
 };
 /* Locates a machine's store. `root` is "" or the --root directory. */
-int store_of_machine(const char *root, struct store *ret, struct error *e);
-int store_create(const struct store *s, struct error *e);
+[[nodiscard]] int store_of_machine(const char *root, struct store *ret, struct error *e);
+[[nodiscard]] int store_create(const struct store *s, struct error *e);
 /* Formats the path of a file, given its digest or its name. Returns out. */
 const char *store_path(const struct store *s, const char *name, char out[PATH_MAX]);
 bool store_has(const struct store *s, const char *digest);
 
 /* Loads the manifest for a Kubernetes version, or the one with that digest. Returns -ENOENT if there is
  * none. *ret needs bundle_done() in every case. */
-int store_load(const struct store *s, const char *version_or_id, struct bundle *ret, struct error *e);
+[[nodiscard]] int store_load(const struct store *s, const char *version_or_id, struct bundle *ret,
+                             struct error *e);
 /* Tells whether store_load() succeeds in a machine's store. */
 bool store_machine_has(const char *root, const char *version_or_id);
 /* Stores the manifest, which completes the bundle. It replaces another bundle of the same version. */
-int store_commit(const struct store *s, const struct bundle *b, struct error *e);
+[[nodiscard]] int store_commit(const struct store *s, const struct bundle *b, struct error *e);
 /* Makes the stored bundle with this ID the one of its version, and keeps the one that it replaces. */
-int store_select(const struct store *s, const char *id, struct error *e);
+[[nodiscard]] int store_select(const struct store *s, const char *id, struct error *e);
 /* Removes the bundles whose version is not in `keep` (NULL-terminated; NULL keeps all), and every file that
  * no bundle lists. Removes the directory if that leaves it empty. */
 void store_prune(const struct store *s, const char *const *keep);
 /* Fails with -ENOSPC unless the file system that has, or would have, `path` has that many bytes free. */
-int store_check_space(const char *path, uint64_t bytes, struct error *e);
+[[nodiscard]] int store_check_space(const char *path, uint64_t bytes, struct error *e);
 /* Returns how many bytes of a file of that size are neither stored nor in an interrupted transfer. */
 uint64_t store_lacks(const struct store *s, const char *digest, uint64_t size);
 uint64_t store_missing_bytes(const struct store *s, const struct bundle *b);
@@ -59,17 +60,17 @@ struct store_part { /* initialize with STORE_PART */
         char path[PATH_MAX];
         char digest[OCI_DIGEST]; /* the expected one, or ""; the actual one after store_part_end() */
 };
-#define STORE_PART                                                                                           \
-        { .fd = -1 }
+#define STORE_PART { .fd = -1 }
 /* Opens a part. With a digest, p->size is the number of bytes that an earlier transfer left. */
-int store_part_begin(struct store_part *p, const struct store *s, const char *digest, struct error *e);
-int store_part_restart(struct store_part *p, struct error *e);
-int store_part_write(struct store_part *p, const void *data, size_t size, struct error *e);
+[[nodiscard]] int store_part_begin(struct store_part *p, const struct store *s, const char *digest,
+                                   struct error *e);
+[[nodiscard]] int store_part_restart(struct store_part *p, struct error *e);
+[[nodiscard]] int store_part_write(struct store_part *p, const void *data, size_t size, struct error *e);
 /* Appends the rest of an open file. */
-int store_part_copy(struct store_part *p, int fd, const char *name, struct error *e);
+[[nodiscard]] int store_part_copy(struct store_part *p, int fd, const char *name, struct error *e);
 /* Gives the file its final name. If it is not the expected file, discards it and returns -EBADMSG; the
  * caller then sets *e, and the part is empty and can be written again. */
-int store_part_end(struct store_part *p, struct error *e);
+[[nodiscard]] int store_part_end(struct store_part *p, struct error *e);
 void store_part_done(struct store_part *p);
 
 /* Copies the rest of a file, and feeds it to the hash. `to` may be -1, and `hash` may be NULL. Returns the

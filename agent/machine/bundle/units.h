@@ -9,6 +9,6 @@
 bool units_exist(const char *root, const char *unit);
 /* Writes the units for an installed kubelet or containerd, unless the machine has its own. Neither is started
  * here. */
-int units_install(struct phase_ctx *ctx, bool kubelet, bool containerd, struct error *e);
+[[nodiscard]] int units_install(struct phase_ctx *ctx, bool kubelet, bool containerd, struct error *e);
 
 #endif

@@ -11,15 +11,16 @@
 
 struct web;
 /* Borrows `registries`, and `root`, which is "" or the --root directory. */
-int web_new(const struct registries *registries, const char *root, struct web **ret, struct error *e);
+[[nodiscard]] int web_new(const struct registries *registries, const char *root, struct web **ret,
+                          struct error *e);
 void web_free(struct web *h);
 DEFINE_CLEANUP(struct web *, web_free)
 
 /* Downloads a document of at most OCI_MAX_DOCUMENT bytes. *ret is malloc'ed and NUL-terminated. A request for
  * an https URL is never redirected to http. */
-int web_get(struct web *h, const char *url, char **ret, struct error *e);
+[[nodiscard]] int web_get(struct web *h, const char *url, char **ret, struct error *e);
 /* Does the same for a document that must not come from the operator's mirror. *e never suggests --mirror. */
-int web_get_original(struct web *h, const char *url, char **ret, struct error *e);
+[[nodiscard]] int web_get_original(struct web *h, const char *url, char **ret, struct error *e);
 
 struct web_file {
         const char *url, *digest;
@@ -30,6 +31,7 @@ struct web_file {
 };
 /* Downloads a file into the store unless it is there, and continues an interrupted download. Returns
  * -EBADMSG if the server sends other content. */
-int web_download(struct web *h, const struct web_file *f, const struct store *into, struct error *e);
+[[nodiscard]] int web_download(struct web *h, const struct web_file *f, const struct store *into,
+                               struct error *e);
 
 #endif

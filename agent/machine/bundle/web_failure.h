@@ -16,6 +16,6 @@ struct web_failure {
 };
 /* Fills *e. Returns -EAGAIN if another attempt may succeed, -ETIMEDOUT if the server did not answer, -ENOENT
  * if it lacks the file, -EKEYREJECTED for its certificate, or another negative errno. */
-int web_failure_explain(const struct web_failure *f, struct error *e);
+[[nodiscard]] int web_failure_explain(const struct web_failure *f, struct error *e);
 
 #endif

@@ -25,9 +25,9 @@ struct wire_request {
 int wire_request_parse(const char *text, size_t size, struct wire_request *ret);
 
 /* These fail like tls_conn_open(), or with -EBADMSG. */
-int wire_request_send(struct tls_conn *c, const char *file, uint64_t offset, struct error *e);
-int wire_request_recv(struct tls_conn *c, struct wire_request *ret, struct error *e);
-int wire_size_send(struct tls_conn *c, int64_t size, struct error *e);
-int wire_size_recv(struct tls_conn *c, int64_t *ret, struct error *e);
+[[nodiscard]] int wire_request_send(struct tls_conn *c, const char *file, uint64_t offset, struct error *e);
+[[nodiscard]] int wire_request_recv(struct tls_conn *c, struct wire_request *ret, struct error *e);
+[[nodiscard]] int wire_size_send(struct tls_conn *c, int64_t size, struct error *e);
+[[nodiscard]] int wire_size_recv(struct tls_conn *c, int64_t *ret, struct error *e);
 
 #endif

@@ -16,12 +16,12 @@
 #define CHECKPOINT_KUBELET "kubelet"
 
 /* Begins an empty checkpoint, and discards an earlier one of that name. */
-int checkpoint_begin(const char *root, const char *name, struct error *e);
+[[nodiscard]] int checkpoint_begin(const char *root, const char *name, struct error *e);
 /* Adds a file that is about to be created, removed or replaced by a rename. Its first state is kept. Does
  * nothing if `name` is NULL, or if the checkpoint has not begun. */
-int checkpoint_add(const char *root, const char *name, const char *path, struct error *e);
+[[nodiscard]] int checkpoint_add(const char *root, const char *name, const char *path, struct error *e);
 /* Records the new content of the files, so that a rollback recognizes later edits. */
-int checkpoint_complete(const char *root, const char *name, struct error *e);
+[[nodiscard]] int checkpoint_complete(const char *root, const char *name, struct error *e);
 
 enum checkpoint_result {
         CHECKPOINT_EMPTY, /* no file had changed */
@@ -30,9 +30,9 @@ enum checkpoint_result {
         CHECKPOINT_MISSING, /* an older release began the change */
 };
 /* Restores the files. Returns an enum checkpoint_result, or an error. */
-int checkpoint_restore(const char *root, const char *name, struct error *e);
+[[nodiscard]] int checkpoint_restore(const char *root, const char *name, struct error *e);
 /* Restores the files' entries in the journal of managed.h, after CHECKPOINT_RESTORED. It needs disk space. */
-int checkpoint_restore_journal(const char *root, const char *name, struct error *e);
+[[nodiscard]] int checkpoint_restore_journal(const char *root, const char *name, struct error *e);
 
 bool checkpoint_exists(const char *root);
 /* Discards all checkpoints, and the reserve of agent/base/common/disk_reserve.h. */

@@ -24,6 +24,6 @@ time_t clock_floor_next(const struct clock_floor *f, const struct clock_check *c
 
 /* Advances the clock if necessary, and saves the time. Does nothing in a container, whose clock is the
  * host's. Returns the seconds that the clock was advanced in *ret_s, also after an error. */
-int clock_floor_update(time_t *ret_s, struct error *e);
+[[nodiscard]] int clock_floor_update(time_t *ret_s, struct error *e);
 
 #endif

@@ -10,7 +10,7 @@ size_t host_ports_added(const struct config *from, const struct config *to,
                         struct host_port out[HOST_MAX_PORTS]);
 /* Opens in firewalld the ports that ctx->config adds to `before`. Closes those that it drops, if triarch has
  * opened them. Does nothing unless firewalld is running. Returns 0, or a negative errno with *e. */
-int host_firewall_change(struct phase_ctx *ctx, const struct config *before, struct error *e);
+[[nodiscard]] int host_firewall_change(struct phase_ctx *ctx, const struct config *before, struct error *e);
 /* Prints what to allow if a packet filter other than a running firewalld blocks traffic, or will after a
  * boot. */
 void host_firewall_advise(const struct phase_ctx *ctx);

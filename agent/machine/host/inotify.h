@@ -11,7 +11,7 @@
 #define HOST_INOTIFY_FILE "/etc/sysctl.d/00-0-triarch-inotify.conf"
 
 /* Raises the limit now and at boot, and never lowers it. A kernel that refuses gives only a warning. */
-int host_inotify(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_inotify(struct phase_ctx *ctx, struct error *e);
 /* Adds a finding if root is near a low limit. */
 void host_inotify_verify(const struct phase_ctx *ctx, struct node_findings *out);
 

@@ -43,26 +43,28 @@ struct managed_journal {
 
 void managed_digest(const void *data, size_t size, char ret[MANAGED_DIGEST]);
 /* Loads the journal. A missing file gives an empty journal. */
-int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e);
-int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e);
+[[nodiscard]] int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e);
+[[nodiscard]] int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e);
 /* Do the same for another file of that format. */
-int managed_journal_read(const char *root, const char *file, struct managed_journal *ret, struct error *e);
-int managed_journal_write(const char *root, const char *file, const struct managed_journal *j,
-                          struct error *e);
+[[nodiscard]] int managed_journal_read(const char *root, const char *file, struct managed_journal *ret,
+                                       struct error *e);
+[[nodiscard]] int managed_journal_write(const char *root, const char *file, const struct managed_journal *j,
+                                        struct error *e);
 void managed_journal_done(struct managed_journal *j);
 struct managed_entry *managed_journal_find(const struct managed_journal *j, const char *kind,
                                            const char *key);
 /* Appends an entry. Returns NULL with *e if the journal is full or the key is too long. */
-struct managed_entry *managed_journal_add(struct managed_journal *j, const char *kind, const char *key,
-                                          struct error *e);
+[[nodiscard]] struct managed_entry *managed_journal_add(struct managed_journal *j, const char *kind,
+                                                        const char *key, struct error *e);
 /* Removes the entry. The caller saves the journal. */
 void managed_journal_remove(struct managed_journal *j, struct managed_entry *x);
 
 /* Undoes one file, link or directory entry. Returns 1 if it was undone, 0 if there was nothing to do,
  * -ESTALE if it was modified externally since, or another negative errno with *e. */
-int managed_undo_path(const char *root, const struct managed_entry *x, struct error *e);
+[[nodiscard]] int managed_undo_path(const char *root, const struct managed_entry *x, struct error *e);
 /* Restores the external edit that preceded triarch's last write, if `path` still has the content of that
  * write. Returns as managed_undo_path() does, and 0 if there was no such edit. */
-int managed_undo_ours(const char *root, const struct managed_journal *j, const char *path, struct error *e);
+[[nodiscard]] int managed_undo_ours(const char *root, const struct managed_journal *j, const char *path,
+                                    struct error *e);
 
 #endif

@@ -14,15 +14,15 @@
 #define HOST_CHRONY_FILE  "/etc/chrony/conf.d/triarch.conf"
 
 /* The phase and its sub-phases. */
-int phase_host(struct phase_ctx *ctx, const char *sub, struct error *e);
-int host_modules(struct phase_ctx *ctx, struct error *e);
-int host_sysctls(struct phase_ctx *ctx, struct error *e);
-int host_swap(struct phase_ctx *ctx, struct error *e);
-int host_names(struct phase_ctx *ctx, struct error *e);
-int host_dns(struct phase_ctx *ctx, struct error *e);
-int host_time(struct phase_ctx *ctx, struct error *e);
-int host_firewall(struct phase_ctx *ctx, struct error *e);
-int host_selinux(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int phase_host(struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int host_modules(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_sysctls(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_swap(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_names(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_dns(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_time(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_firewall(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_selinux(struct phase_ctx *ctx, struct error *e);
 
 /* Prints "[host] warning: ..." on stdout. The phase continues. */
 void host_warn(const char *fmt, ...) PRINTF_LIKE(1, 2);
@@ -72,21 +72,22 @@ char *host_time_text(const struct str_list *servers, const char *const *peers, s
 
 /* Updates chrony's files after a change of the masters, the VIP or triarch's package, and restarts chrony if
  * they differed. Does nothing unless the phase configured chrony. */
-int host_time_refresh(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_time_refresh(struct phase_ctx *ctx, struct error *e);
 /* Restarts chrony, without waiting for it to synchronize. */
-int host_time_restart(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_time_restart(struct phase_ctx *ctx, struct error *e);
 /* Returns chrony to the host's own configuration after timeSync.servers has become empty. */
-int host_time_end(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int host_time_end(struct phase_ctx *ctx, struct error *e);
 /* Undoes all changes that the phases host and runtime made on this machine; *ret receives their number. b
  * is NULL with --root. */
-int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *userdata, const char *text),
-              void *userdata, unsigned *ret, struct error *e);
+[[nodiscard]] int host_undo(const char *root, struct unit_bus *b,
+                            void (*on_warning)(void *userdata, const char *text), void *userdata,
+                            unsigned *ret, struct error *e);
 
 /* Callbacks that restore runtime values, for managed_undo(). */
-int host_sysctl_undo(void *userdata, const char *key, const char *before, struct error *why);
-int host_swap_undo(void *userdata, const char *key, const char *before, struct error *why);
-int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why);
-int host_selinux_undo(void *userdata, const char *key, const char *before, struct error *why);
+[[nodiscard]] int host_sysctl_undo(void *userdata, const char *key, const char *before, struct error *why);
+[[nodiscard]] int host_swap_undo(void *userdata, const char *key, const char *before, struct error *why);
+[[nodiscard]] int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why);
+[[nodiscard]] int host_selinux_undo(void *userdata, const char *key, const char *before, struct error *why);
 
 /* Returns NULL if br_netfilter is or can be loaded, or else a static text with the reason and a remedy. */
 #define HOST_BRIDGE_CHECK "KernelModule-br_netfilter"
@@ -112,17 +113,17 @@ enum { HOST_MAX_PORTS = 24 };
 size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST_MAX_PORTS]);
 
 /* Works like unit_state(), but returns -ENOENT with *e if the unit does not exist. */
-int host_unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e);
+[[nodiscard]] int host_unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e);
 /* Returns true if any of the files (NULL, or a NULL-terminated list) was modified after that wall clock
  * time. */
 bool host_files_newer(const char *const *files, uint64_t since_us);
 /* Starts or restarts the unit, prints "[phase] restarting U", and counts the change. */
-int host_unit_start(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, const char *unit,
-                    bool restart, struct error *e);
+[[nodiscard]] int host_unit_start(struct phase_ctx *ctx, const char *phase, struct unit_bus *b,
+                                  const char *unit, bool restart, struct error *e);
 /* Starts or restarts `unit` if `force` is set, or if one of the files (real paths; NULL, or a
  * NULL-terminated list) was modified after the unit started. Prints "[phase] restarting U", and records
  * the unit so that reset restarts it too. Returns -ENOENT with *e if the unit does not exist. */
-int host_converge_unit(struct phase_ctx *ctx, const char *phase, const char *unit, const char *const *files,
-                       bool force, struct error *e);
+[[nodiscard]] int host_converge_unit(struct phase_ctx *ctx, const char *phase, const char *unit,
+                                     const char *const *files, bool force, struct error *e);
 
 #endif

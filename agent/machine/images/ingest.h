@@ -10,6 +10,6 @@
 uint64_t image_ingest_plan(const struct image_archive *a);
 /* Verifies and stores the wanted blobs, replaces stored copies that differ, and syncs all to disk. Sets the
  * fields archive, archive_size and toc of *ret. Returns 0, or a negative errno with *e. */
-int image_ingest(const struct image_archive *a, struct listed_image *ret, struct error *e);
+[[nodiscard]] int image_ingest(const struct image_archive *a, struct listed_image *ret, struct error *e);
 
 #endif

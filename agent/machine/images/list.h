@@ -39,18 +39,18 @@ struct image_list {
 void image_list_done(struct image_list *l);
 
 /* Both leave a list that needs image_list_done(). The parser returns -EBADMSG or -EPROTO, and is pure. */
-int image_list_parse(const char *text, size_t size, struct image_list *ret, struct error *e);
-int image_list_load(struct kube *k, struct image_list *ret, struct error *e);
+[[nodiscard]] int image_list_parse(const char *text, size_t size, struct image_list *ret, struct error *e);
+[[nodiscard]] int image_list_load(struct kube *k, struct image_list *ret, struct error *e);
 /* Allows the kubelets to read and watch the list, even before it exists. */
-int image_list_allow(struct kube *k, struct error *e);
+[[nodiscard]] int image_list_allow(struct kube *k, struct error *e);
 /* Returns the Role and the RoleBinding for that, or NULL if out of memory. Pure. */
 json_t *image_list_roles(void);
 /* Stores the list and updates its ID. Returns -EBUSY if it has changed since it was loaded. */
-int image_list_store(struct kube *k, struct image_list *l, struct error *e);
+[[nodiscard]] int image_list_store(struct kube *k, struct image_list *l, struct error *e);
 
 struct listed_image *image_list_find(const struct image_list *l, const char *name);
 /* Adds an image, or replaces the one of that name. */
-int image_list_put(struct image_list *l, const struct listed_image *image, struct error *e);
+[[nodiscard]] int image_list_put(struct image_list *l, const struct listed_image *image, struct error *e);
 void image_list_remove(struct image_list *l, struct listed_image *image);
 
 enum image_state {
@@ -68,7 +68,7 @@ struct image_report {
 };
 /* Reads a Node's report on this list. The state is IMAGES_UNKNOWN if it has none, or an older one. Pure. */
 void image_report_read(const json_t *node, const struct image_list *l, struct image_report *ret);
-int image_report_write(struct kube *k, const char *node, const struct image_list *l,
-                       const struct image_report *report, struct error *e);
+[[nodiscard]] int image_report_write(struct kube *k, const char *node, const struct image_list *l,
+                                     const struct image_report *report, struct error *e);
 
 #endif

@@ -21,7 +21,7 @@ void image_needs_done(struct image_needs *n);
 
 /* Finds the next missing blob, as the callback of a struct fetch_queue. Checks the disk space before the
  * first layer. Returns -ENOENT if the archive has no TOC. */
-int image_needs_next(void *needs, struct bundle_file *ret, struct error *e);
+[[nodiscard]] int image_needs_next(void *needs, struct bundle_file *ret, struct error *e);
 /* Deletes the archive's stored blobs that do not match their digests. */
 void image_needs_drop_damaged(const struct listed_image *of);
 

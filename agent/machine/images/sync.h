@@ -15,8 +15,8 @@ struct image_node { /* all fields are borrowed */
 };
 
 /* Returns 0, also if the cluster has no list, or a negative errno with *e. */
-int image_sync(const struct image_node *n, struct error *e);
+[[nodiscard]] int image_sync(const struct image_node *n, struct error *e);
 /* Does the same, but saves a request if the caller has just read its Node. `object` may be NULL. */
-int image_sync_with(const struct image_node *n, json_t *object, struct error *e);
+[[nodiscard]] int image_sync_with(const struct image_node *n, json_t *object, struct error *e);
 
 #endif

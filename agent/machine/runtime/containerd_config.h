@@ -10,12 +10,12 @@
 #include "agent/base/config/context.h"
 #include "agent/base/config/settings.h"
 
-int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e);
 /* Fails as the phase would on its input files, but changes nothing. */
-int phase_runtime_check(const struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int phase_runtime_check(const struct phase_ctx *ctx, struct error *e);
 /* Removes the hosts.toml files of registries that are in `before` but not in ctx->config. Call it before
  * the phase. */
-int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e);
+[[nodiscard]] int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e);
 
 #define RUNTIME_CONFIG       "/etc/containerd/config.toml"
 #define RUNTIME_CERTS        "/etc/containerd/certs.d"
@@ -42,8 +42,8 @@ void runtime_wants_done(struct runtime_wants *w);
  * `certs` receives the directory for the
  * registry files. Returns 0, -ENOMEM, or -EINVAL with the file and line in *e. Pure. */
 struct runtime_files;
-int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_wants *w, char certs[PATH_MAX],
-                 struct error *e);
+[[nodiscard]] int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_wants *w,
+                               char certs[PATH_MAX], struct error *e);
 
 /* Returns directory number i below certs.d and its hosts.toml (malloc'ed), or -ENOENT past the last one.
  * Pure. */
@@ -51,7 +51,7 @@ int runtime_hosts(const struct config *c, size_t i, char dir[300], char **ret);
 
 /* Finds the cluster's sandbox image. */
 enum { RUNTIME_IMAGE_SIZE = 512 };
-int runtime_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e);
+[[nodiscard]] int runtime_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e);
 
 /* What containerd would start with. A text is "" if it is not set. */
 struct runtime_settings {
@@ -60,13 +60,13 @@ struct runtime_settings {
         char sandbox_image[RUNTIME_IMAGE_SIZE], certs[PATH_MAX];
 };
 /* Reads them. Returns as runtime_edit() does, and also modifies the texts in *f. Pure. */
-int runtime_settings_read(struct runtime_files *f, unsigned major, struct runtime_settings *ret,
-                          struct error *e);
+[[nodiscard]] int runtime_settings_read(struct runtime_files *f, unsigned major, struct runtime_settings *ret,
+                                        struct error *e);
 
 /* Returns the major version of the running containerd, such as 1 or 2, or 0 if it is unknown. */
 unsigned runtime_major(const struct phase_ctx *ctx);
 /* Reads containerd's configuration. Returns -EINVAL with *e for content that no containerd accepts. */
-int runtime_check_files(const struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int runtime_check_files(const struct phase_ctx *ctx, struct error *e);
 /* Tests whether the CRI socket is containerd's. */
 bool runtime_is_containerd(const struct config *c);
 /* Returns the directory in which containerd looks for CNI plugins: "/opt/cni/bin" by default, and

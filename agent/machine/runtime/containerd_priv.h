@@ -24,14 +24,15 @@ int containerd_call(struct containerd *c, const char *method, struct pb_out *req
 /* Tests whether a call that returned r failed with this gRPC status code. */
 bool containerd_has_code(int r, const struct grpc_status *s, unsigned code);
 /* Sets *e for a call that failed with r. Returns -ENOSPC if containerd's disk is full, and r otherwise. */
-int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, struct error *e);
+[[nodiscard]] int containerd_failed(struct containerd *c, int r, const struct grpc_status *s,
+                                    struct error *e);
 /* Makes one call with a long timeout, and frees the request. `reply` may be NULL. Returns -ENOENT or
  * -EEXIST with *e if containerd reports NotFound or AlreadyExists. */
-int containerd_request(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
-                       void *userdata, struct error *e);
+[[nodiscard]] int containerd_request(struct containerd *c, const char *method, struct pb_out *request,
+                                     grpc_reply_fn reply, void *userdata, struct error *e);
 /* Adds a snapshot to the lease. */
-int containerd_lease_snapshot(struct containerd *c, const char *snapshotter, const char *name,
-                              struct error *e);
+[[nodiscard]] int containerd_lease_snapshot(struct containerd *c, const char *snapshotter, const char *name,
+                                            struct error *e);
 /* Runs the garbage collector, which deletes the files of removed blobs and snapshots. */
 void containerd_collect(struct containerd *c);
 void containerd_put_descriptor(struct pb_out *q, unsigned field, const struct oci_blob *blob);

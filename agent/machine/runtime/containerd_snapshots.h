@@ -25,18 +25,19 @@ struct layer_scratch {
 };
 
 /* Returns -ENOENT if the layer is not unpacked. */
-int snapshotter_stat(const struct snapshotter *s, const char *name, struct layer_record *ret,
-                     struct error *e);
-int snapshotter_label(const struct snapshotter *s, const char *name, const struct layer_record *record,
-                      struct error *e);
+[[nodiscard]] int snapshotter_stat(const struct snapshotter *s, const char *name, struct layer_record *ret,
+                                   struct error *e);
+[[nodiscard]] int snapshotter_label(const struct snapshotter *s, const char *name,
+                                    const struct layer_record *record, struct error *e);
 /* Creates a writable snapshot on top of `parent` ("": none), and adds its mounts to an ApplyRequest. */
-int snapshotter_prepare(const struct snapshotter *s, const char *parent, struct pb_out *apply,
-                        struct layer_scratch *ret, struct error *e);
+[[nodiscard]] int snapshotter_prepare(const struct snapshotter *s, const char *parent, struct pb_out *apply,
+                                      struct layer_scratch *ret, struct error *e);
 /* Creates a read-only view of a layer. */
-int snapshotter_view(const struct snapshotter *s, const char *name, struct layer_scratch *ret,
-                     struct error *e);
-int snapshotter_commit(const struct snapshotter *s, const char *name, const struct layer_scratch *from,
-                       const struct layer_record *record, struct error *e);
-int snapshotter_remove(const struct snapshotter *s, const char *name, struct error *e);
+[[nodiscard]] int snapshotter_view(const struct snapshotter *s, const char *name, struct layer_scratch *ret,
+                                   struct error *e);
+[[nodiscard]] int snapshotter_commit(const struct snapshotter *s, const char *name,
+                                     const struct layer_scratch *from, const struct layer_record *record,
+                                     struct error *e);
+[[nodiscard]] int snapshotter_remove(const struct snapshotter *s, const char *name, struct error *e);
 
 #endif

@@ -13,7 +13,7 @@
 struct cri;
 /* Creates a client without connecting. `uri` is "unix:///run/containerd/containerd.sock", or only the
  * path. `e` may be NULL. */
-int cri_new(const char *uri, struct cri **ret, struct error *e);
+[[nodiscard]] int cri_new(const char *uri, struct cri **ret, struct error *e);
 void cri_free(struct cri *c);
 DEFINE_CLEANUP(struct cri *, cri_free)
 /* Returns the path part of the URI. */
@@ -23,7 +23,7 @@ struct cri_version {
         char name[64], version[64]; /* "containerd", "1.6.20" */
         char api[32];               /* "v1" */
 };
-int cri_version(struct cri *c, struct cri_version *ret, struct error *e);
+[[nodiscard]] int cri_version(struct cri *c, struct cri_version *ret, struct error *e);
 
 struct cri_status {
         bool runtime_ready, network_ready;
@@ -34,24 +34,24 @@ struct cri_status {
         char default_runtime[64], cgroup_driver[16];  /* its driver: "systemd" or "cgroupfs" */
         char cni_bin_dirs[1024];                      /* colon-separated */
 };
-int cri_status(struct cri *c, struct cri_status *ret, struct error *e);
+[[nodiscard]] int cri_status(struct cri *c, struct cri_status *ret, struct error *e);
 /* Tests whether the runtime uses the systemd cgroup driver. Returns -EOPNOTSUPP without setting *e if the
  * runtime lacks RuntimeConfig, which was added in containerd 2.0 and CRI-O 1.28. In that case the kubelet
  * cannot query it either, and uses its own cgroupDriver. */
-int cri_cgroup_systemd(struct cri *c, bool *ret, struct error *e);
+[[nodiscard]] int cri_cgroup_systemd(struct cri *c, bool *ret, struct error *e);
 
 struct cri_image {
         char id[128]; /* "sha256:...", the digest of the image configuration */
 };
 /* Returns 1 if the image is present, or 0 if not. */
-int cri_image_status(struct cri *c, const char *image, struct cri_image *ret, struct error *e);
+[[nodiscard]] int cri_image_status(struct cri *c, const char *image, struct cri_image *ret, struct error *e);
 /* Pulls the image, even if it is present. `auth` may be NULL. Returns -ENOENT if none of the registries
  * has the image, -EACCES if a registry requires other credentials, or -EKEYREJECTED if its certificate is
  * rejected. After other errors, a retry may succeed. */
-int cri_pull(struct cri *c, const char *image, const struct registry_auth *auth, unsigned timeout_s,
-             struct error *e);
+[[nodiscard]] int cri_pull(struct cri *c, const char *image, const struct registry_auth *auth,
+                           unsigned timeout_s, struct error *e);
 /* Reads the directory in which the runtime stores images. Returns -ENODATA if the runtime does not report
  * it. */
-int cri_image_directory(struct cri *c, char ret[PATH_MAX], struct error *e);
+[[nodiscard]] int cri_image_directory(struct cri *c, char ret[PATH_MAX], struct error *e);
 
 #endif

@@ -13,7 +13,7 @@ enum { CRI_DIFFERENCE_SIZE = 320 };
  *
  * CRI has no field for the command line. containerd and CRI-O report it in their verbose status, and with
  * another runtime only the image is compared. */
-int cri_compare(struct cri *c, const char *id, const struct static_pod *pod, const char *name,
-                char ret[CRI_DIFFERENCE_SIZE], struct error *e);
+[[nodiscard]] int cri_compare(struct cri *c, const char *id, const struct static_pod *pod, const char *name,
+                              char ret[CRI_DIFFERENCE_SIZE], struct error *e);
 
 #endif

@@ -25,9 +25,9 @@ struct cri_instances { /* initially zero */
 };
 void cri_instances_done(struct cri_instances *all);
 
-int cri_instances_list(struct cri *c, struct cri_instances *ret, struct error *e);
+[[nodiscard]] int cri_instances_list(struct cri *c, struct cri_instances *ret, struct error *e);
 /* Removes a container, or a sandbox with its containers. One that no longer exists is not an error. */
-int cri_instance_remove(struct cri *c, const struct cri_instance *x, struct error *e);
+[[nodiscard]] int cri_instance_remove(struct cri *c, const struct cri_instance *x, struct error *e);
 
 /* These parse the responses of ListPodSandbox and ListContainers. They return 0, -EBADMSG or -ENOMEM. Pure.
  */

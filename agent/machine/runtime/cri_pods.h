@@ -7,10 +7,10 @@
 /* Stops the pods of a machine that has left its cluster, which would keep writing to their volumes while the
  * cluster replaces them. Spares the static ones, and deletes nothing. The containers share `grace_s`. A
  * failure does not keep the other pods running. */
-int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e);
+[[nodiscard]] int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e);
 /* Returns 1 if the static pod `name` ("etcd") has a ready sandbox, or else 0. The kubelet keeps the sandbox
  * when a container exits, and stops it when it terminates the pod. */
-int cri_pod_has_sandbox(struct cri *c, const char *name, const char *node, struct error *e);
+[[nodiscard]] int cri_pod_has_sandbox(struct cri *c, const char *name, const char *node, struct error *e);
 bool cri_pod_is_static(const char *uid);
 
 #endif

@@ -16,7 +16,7 @@ struct cri_answer {
 int cri_call(struct cri *c, const char *method, struct pb_out *request, const struct cri_answer *a,
              unsigned timeout_s, struct grpc_status *s);
 /* Sets *e for a call that failed with r, and returns r. */
-int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e);
+[[nodiscard]] int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e);
 /* Copies a string, truncated to fit `out`. Returns 0 or -EBADMSG. */
 int cri_copy(const struct pb_value *v, char *out, size_t size);
 /* Writes an ImageSpec. */

@@ -28,9 +28,9 @@ struct cri_running_list { /* initially zero */
 void cri_running_list_done(struct cri_running_list *l);
 
 /* Lists the running containers of all pods. */
-int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *e);
+[[nodiscard]] int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *e);
 /* Reads the mounts, the network and the labels. A container that no longer exists is not an error. */
-int cri_running_inspect(struct cri *c, struct cri_running *x, struct error *e);
+[[nodiscard]] int cri_running_inspect(struct cri *c, struct cri_running *x, struct error *e);
 
 /* These parse the responses of ListContainers, ContainerStatus and PodSandboxStatus. They return 0, -EBADMSG
  * or -ENOMEM. Pure. */

@@ -35,20 +35,21 @@ bool runtime_has_default_imports(const struct phase_ctx *ctx);
 /* Returns the built-in configuration of the installed containerd (malloc'ed), or NULL. */
 char *runtime_default_config(const char *root);
 /* Reads all files. A missing or empty config.toml is replaced by runtime_new_config(). */
-int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, struct error *e);
+[[nodiscard]] int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, struct error *e);
 /* Appends a file and takes ownership of `text`, which has a NUL at text[size]. Removes a byte order mark.
  * Returns 0, -ENOMEM, or -EINVAL with the file and line in *e for content that no containerd accepts, such
  * as UTF-16 or a duplicate key or table. */
-int runtime_files_add(struct runtime_files *f, const char *path, char *text, size_t size, struct error *e);
+[[nodiscard]] int runtime_files_add(struct runtime_files *f, const char *path, char *text, size_t size,
+                                    struct error *e);
 
 /* Makes all files readable by every release that supports their format: converts version 1 to 2, which
  * containerd 2 requires, and removes CRI from disabled_plugins. Sets `version` and `cri`. Returns -EINVAL
  * with the file and line in *e for content that no containerd accepts. Pure. */
-int runtime_format(struct runtime_files *f, struct error *e);
+[[nodiscard]] int runtime_format(struct runtime_files *f, struct error *e);
 
 /* Returns -EINVAL with *e if the file is not valid UTF-8. containerd 1 accepts other encodings, but
  * containerd 2 does not start. */
-int runtime_check_utf8(const struct runtime_file *f, struct error *e);
+[[nodiscard]] int runtime_check_utf8(const struct runtime_file *f, struct error *e);
 
 /* The files whose CRI settings take effect for a major version of containerd (0: unknown). */
 struct runtime_group {
@@ -59,7 +60,8 @@ struct runtime_group runtime_effective(struct runtime_files *f, unsigned major);
 
 /* Sets Debian's directory of CNI plugins again, if the plugins are only there and a replaced config.toml has
  * lost it. Call it after runtime_format(). Returns 1 if it did, 0, or a negative errno with *e. */
-int runtime_cni_dir_restore(const char *root, struct runtime_files *f, unsigned major, struct error *e);
+[[nodiscard]] int runtime_cni_dir_restore(const char *root, struct runtime_files *f, unsigned major,
+                                          struct error *e);
 
 /* A CRI setting. Format version 3 splits the CRI plugin into an images plugin and a runtime plugin. */
 struct runtime_setting {
@@ -70,7 +72,7 @@ struct runtime_setting {
 void runtime_path(unsigned version, const struct runtime_setting *s, const char *ret[TOML_MAX_DEPTH + 1]);
 /* Handles the result of toml_set() or a similar function: records a change, or reports an error with the
  * file, line and setting. */
-int runtime_outcome(struct runtime_file *f, int r, const struct toml_error *why, const char *setting,
-                    struct error *e);
+[[nodiscard]] int runtime_outcome(struct runtime_file *f, int r, const struct toml_error *why,
+                                  const char *setting, struct error *e);
 
 #endif

@@ -38,27 +38,28 @@ struct image_archive {
 
 /* Reads and verifies `file`. Returns 0, -EBADMSG with *e if it is truncated, corrupt or not an image
  * archive, -ENOEXEC if its index is for another architecture, or another negative errno. */
-int image_archive_read(const char *file, struct image_archive **ret, struct error *e);
+[[nodiscard]] int image_archive_read(const char *file, struct image_archive **ret, struct error *e);
 /* Does the same, but skips large blobs. The caller must verify them in the second pass. */
-int image_archive_skim(const char *file, struct image_archive **ret, struct error *e);
+[[nodiscard]] int image_archive_skim(const char *file, struct image_archive **ret, struct error *e);
 /* Works like image_archive_read() for data in memory. `name` is used as the file name in messages. */
-int image_archive_parse(const void *data, size_t size, const char *name, struct image_archive **ret,
-                        struct error *e);
+[[nodiscard]] int image_archive_parse(const void *data, size_t size, const char *name,
+                                      struct image_archive **ret, struct error *e);
 /* Does the same for a stream. `next` returns the size of the next block, 0 at the end, or a negative errno.
  */
 struct block_source {
         ssize_t (*next)(void *userdata, const void **ret_block);
         void *userdata;
 };
-int image_archive_scan(struct block_source *source, const char *name, struct image_archive **ret,
-                       struct error *e);
+[[nodiscard]] int image_archive_scan(struct block_source *source, const char *name,
+                                     struct image_archive **ret, struct error *e);
 /* Sets a->images from the text of index.json. a->blobs must be set, with the documents of the manifests. */
-int image_archive_resolve(struct image_archive *a, const char *text, struct error *e);
+[[nodiscard]] int image_archive_resolve(struct image_archive *a, const char *text, struct error *e);
 /* Sets *e for a damaged archive, and returns -EBADMSG. */
-int image_archive_bad(const struct image_archive *a, struct error *e, const char *fmt, ...) PRINTF_LIKE(3, 4);
+[[nodiscard]] int image_archive_bad(const struct image_archive *a, struct error *e, const char *fmt, ...)
+        PRINTF_LIKE(3, 4);
 /* Returns -ENOEXEC with *e if all images are for another architecture. If only some are, prints a warning for
  * each. */
-int image_archive_check_arch(const struct image_archive *a, struct error *e);
+[[nodiscard]] int image_archive_check_arch(const struct image_archive *a, struct error *e);
 void image_archive_free(struct image_archive *a);
 DEFINE_CLEANUP(struct image_archive *, image_archive_free)
 struct archive_blob *image_archive_blob(const struct image_archive *a, const char *digest);
@@ -68,7 +69,8 @@ bool image_archive_has(const struct image_archive *a, const char *name);
 const struct oci_blob *archive_image_blob(const struct archive_image *image, size_t i);
 /* Marks the images in `names` as wanted, or all if it is empty. Returns -ENOENT if one is missing. */
 struct str_list;
-int image_archive_select(const struct image_archive *a, const struct str_list *names, struct error *e);
+[[nodiscard]] int image_archive_select(const struct image_archive *a, const struct str_list *names,
+                                       struct error *e);
 /* Builds an image's entry of index.json. `index` is as in struct archive_image. */
 json_t *image_archive_entry(const char *name, const struct oci_blob *manifest, const char *index);
 
@@ -77,7 +79,8 @@ json_t *image_archive_entry(const char *name, const struct oci_blob *manifest, c
 struct archive_stream;
 typedef int (*archive_take_fn)(void *userdata, const struct archive_blob *blob, struct archive_stream *s,
                                struct error *e);
-int image_archive_each(const struct image_archive *a, archive_take_fn take, void *userdata, struct error *e);
+[[nodiscard]] int image_archive_each(const struct image_archive *a, archive_take_fn take, void *userdata,
+                                     struct error *e);
 /* Returns the number of bytes stored in `to`, 0 at the end of the blob, or a negative errno. */
 ssize_t image_archive_data(struct archive_stream *s, void *to, size_t room);
 

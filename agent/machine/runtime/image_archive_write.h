@@ -6,12 +6,15 @@
 #include "agent/machine/runtime/oci.h"
 
 struct archive_writer;
-int archive_writer_new(const char *file, struct archive_writer **ret, struct error *e); /* -EEXIST */
-void archive_writer_free(struct archive_writer *w); /* removes an unfinished archive */
+[[nodiscard]] int archive_writer_new(const char *file, struct archive_writer **ret,
+                                     struct error *e); /* -EEXIST */
+void archive_writer_free(struct archive_writer *w);    /* removes an unfinished archive */
 DEFINE_CLEANUP(struct archive_writer *, archive_writer_free)
-int archive_writer_document(struct archive_writer *w, const char *path, const char *text, struct error *e);
-int archive_writer_blob(struct archive_writer *w, const struct oci_blob *blob, struct error *e);
-int archive_writer_data(struct archive_writer *w, const void *data, size_t size, struct error *e);
-int archive_writer_end(struct archive_writer *w, struct error *e);
+[[nodiscard]] int archive_writer_document(struct archive_writer *w, const char *path, const char *text,
+                                          struct error *e);
+[[nodiscard]] int archive_writer_blob(struct archive_writer *w, const struct oci_blob *blob, struct error *e);
+[[nodiscard]] int archive_writer_data(struct archive_writer *w, const void *data, size_t size,
+                                      struct error *e);
+[[nodiscard]] int archive_writer_end(struct archive_writer *w, struct error *e);
 
 #endif

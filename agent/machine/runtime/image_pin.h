@@ -8,11 +8,11 @@
 
 /* Pins the archive's wanted images, which containerd must already have. Then unpins the images of earlier
  * loads that are older versions of an image that `config` needs. Errors as in containerd.h. */
-int image_pin_archive(struct containerd *c, const struct config *config, const struct image_archive *a,
-                      struct error *e);
+[[nodiscard]] int image_pin_archive(struct containerd *c, const struct config *config,
+                                    const struct image_archive *a, struct error *e);
 /* Makes `names`, which containerd must have, the images that are pinned for the cluster's list
  * (agent/machine/images/list.h). Unpins those that have left it. */
-int image_pin_listed(struct containerd *c, const struct str_list *names, struct error *e);
+[[nodiscard]] int image_pin_listed(struct containerd *c, const struct str_list *names, struct error *e);
 /* Tests whether this containerd version ("v1.7.24", "1.6.20~ds1") reports pins to the kubelet. Pure. */
 bool image_pin_is_honored(const char *version);
 

@@ -13,7 +13,7 @@ struct image_store {
 /* Asks the runtime for its directory. */
 void image_store_find(const char *cri_socket, struct image_store *ret);
 /* Syncs the layers and the blobs. */
-int image_store_sync(const struct image_store *s, struct error *e);
+[[nodiscard]] int image_store_sync(const struct image_store *s, struct error *e);
 /* Creates and syncs a hard link in containerd's directory of blobs, for containerd_adopt(). `file` is the
  * absolute path of a verified blob, and ends with its digest in hex. Returns false if that is not possible,
  * as on another file system. */

@@ -10,7 +10,7 @@
 
 /* Lists the full image names in kubeadm's order, including the sandbox image and the add-ons. The caller
  * must call str_list_done(), also after a failure. */
-int images_list(const struct config *c, struct str_list *ret, struct error *e);
+[[nodiscard]] int images_list(const struct config *c, struct str_list *ret, struct error *e);
 /* Tests whether a cluster works without this image of the list. `init` and `join` leave it to the kubelet. */
 bool images_is_optional(const char *image);
 /* Removes that image from a result of images_list(), where it is the last. */
@@ -43,13 +43,13 @@ struct images_pull {                 /* borrowed */
 /* Ensures that `images` are present, intact and on disk. A failed pull does not delay the others. `ret` must
  * have room for images->n results. Returns 0, or -ENOENT with *e if some images failed, in which case `ret`
  * shows which. Any other error means that no pull was started, or that the sync failed. */
-int images_pull(const struct images_pull *q, const struct str_list *images, struct image_result *ret,
-                struct error *e);
+[[nodiscard]] int images_pull(const struct images_pull *q, const struct str_list *images,
+                              struct image_result *ret, struct error *e);
 
 /* Verifies the unpacked layers of a present image, and repairs them from its blobs. `thorough` compares
  * every layer, not only the suspect ones (containerd.h). Does nothing with other runtimes. Returns 0, or
  * -EUCLEAN with *e if the image remains damaged. */
-int images_verify(const struct config *c, const char *image, bool thorough, struct error *e);
+[[nodiscard]] int images_verify(const struct config *c, const char *image, bool thorough, struct error *e);
 
 /* A place that images are read from, such as containerd or a registry. The callbacks return 0, or a negative
  * errno with *e. */
@@ -64,15 +64,17 @@ struct image_source {
         struct meter_item *progress; /* if set, it has the position before each read of a layer */
 };
 /* Writes `images` to a new archive, and verifies every blob. ret_bytes may be NULL. */
-int images_write(const struct image_source *from, const struct str_list *images, const char *file,
-                 uint64_t *ret_bytes, struct error *e);
+[[nodiscard]] int images_write(const struct image_source *from, const struct str_list *images,
+                               const char *file, uint64_t *ret_bytes, struct error *e);
 /* Writes `images` from the runtime to an archive. All of them must be present. */
-int images_save(const struct config *c, const struct str_list *images, const char *file, struct error *e);
+[[nodiscard]] int images_save(const struct config *c, const struct str_list *images, const char *file,
+                              struct error *e);
 /* Loads images from an archive into the runtime: those in `images` (full names), or all if the list is
  * empty. Existing images are verified and repaired, and everything is synced to disk. Pins the images, and
  * unpins versions older than those of `c` (image_pin.h). Returns -EBADMSG without changing anything if the
  * archive is truncated or corrupt. */
-int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
+[[nodiscard]] int images_load(const struct config *c, const struct str_list *images, const char *file,
+                              struct error *e);
 
 enum images_origin {
         IMAGES_TAR,   /* a->file is a verified archive */
@@ -83,16 +85,16 @@ enum images_origin {
 };
 /* Loads the wanted images of an archive that has been read, as images_load() does. */
 struct image_archive;
-int images_import(const struct config *c, struct image_archive *a, enum images_origin origin,
-                  struct error *e);
+[[nodiscard]] int images_import(const struct config *c, struct image_archive *a, enum images_origin origin,
+                                struct error *e);
 
 /* Returns 1 if the name refers to the manifest with that digest, directly or through an index, or else 0. */
 struct containerd;
-int images_has(struct containerd *c, const char *name, const char *digest, struct error *e);
+[[nodiscard]] int images_has(struct containerd *c, const char *name, const char *digest, struct error *e);
 /* Also names `target` REPOSITORY@DIGEST, unless that name exists. The runtime looks up exactly this name for
  * a pod whose image has a digest. */
-int images_name_by_digest(struct containerd *c, const char *name, const char *digest,
-                          const struct oci_blob *target, struct error *e);
+[[nodiscard]] int images_name_by_digest(struct containerd *c, const char *name, const char *digest,
+                                        const struct oci_blob *target, struct error *e);
 
 /* Formats a size, such as "12.3 MiB". */
 const char *images_size(uint64_t bytes, char out[24]);

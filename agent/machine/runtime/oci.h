@@ -48,12 +48,13 @@ void oci_hash_feed(struct oci_hash *h, const void *data, size_t size);
 void oci_hash_end(struct oci_hash *h, char ret[OCI_DIGEST]);
 bool oci_digest_matches(const char *digest, const void *data, size_t size);
 /* Parse an index or a manifest. `what` names the document in messages. */
-int oci_index_parse(const char *text, size_t size, const char *what, struct oci_index *ret, struct error *e);
-int oci_manifest_parse(const char *text, size_t size, const char *what, struct oci_manifest *ret,
-                       struct error *e);
+[[nodiscard]] int oci_index_parse(const char *text, size_t size, const char *what, struct oci_index *ret,
+                                  struct error *e);
+[[nodiscard]] int oci_manifest_parse(const char *text, size_t size, const char *what,
+                                     struct oci_manifest *ret, struct error *e);
 /* Reads the digests of the n uncompressed layers from an image configuration. */
-int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n, char ret[][OCI_DIGEST],
-                       struct error *e);
+[[nodiscard]] int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n,
+                                     char ret[][OCI_DIGEST], struct error *e);
 /* Computes the chain ID of a layer on top of the chain `parent` ("": none). Returns 0 or -ENOMEM. */
 int oci_chain_id(const char *parent, const char *diff_id, char ret[OCI_DIGEST]);
 /* Returns the architecture that this program was built for, as images name it ("amd64", "arm64", ...). */

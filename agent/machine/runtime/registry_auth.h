@@ -15,9 +15,9 @@ struct registry_auths;
 
 /* Loads the file. A missing file yields an empty set. Returns 0, or -EINVAL with *e, which describes the
  * problem but never quotes a credential. */
-int registry_auths_load(const char *file, struct registry_auths **ret, struct error *e);
-int registry_auths_parse(const char *text, size_t size, const char *file, struct registry_auths **ret,
-                         struct error *e);
+[[nodiscard]] int registry_auths_load(const char *file, struct registry_auths **ret, struct error *e);
+[[nodiscard]] int registry_auths_parse(const char *text, size_t size, const char *file,
+                                       struct registry_auths **ret, struct error *e);
 /* Returns the most specific entry for an image, or NULL. Keys have the form HOST[:PORT][/PATH], with or
  * without "https://". */
 const struct registry_auth *registry_auths_find(const struct registry_auths *a, const char *image);

@@ -13,7 +13,7 @@ void stale_remove_once(void);
 /* A thread that repeats the round: every minute, or every five seconds while an instance is from the future.
  */
 struct stale_remover;
-int stale_remover_start(struct stale_remover **ret, struct error *e);
+[[nodiscard]] int stale_remover_start(struct stale_remover **ret, struct error *e);
 void stale_remover_stop(struct stale_remover *s); /* waits for the round; accepts NULL */
 DEFINE_CLEANUP(struct stale_remover *, stale_remover_stop)
 

@@ -11,7 +11,7 @@
 extern const struct kube_ref addresses_ref;
 
 /* Loads the ConfigMap. *ret is NULL if it does not exist, which the next two functions accept. */
-int addresses_load(struct kube *k, json_t **ret, struct error *e);
+[[nodiscard]] int addresses_load(struct kube *k, json_t **ret, struct error *e);
 /* Returns the node that owns the address, or "". Borrowed. */
 const char *addresses_owner(const json_t *record, const char *address);
 /* Tells whether the node owns any address. */
@@ -21,9 +21,10 @@ bool addresses_know(const json_t *record, const char *node);
 int addresses_assign(json_t *change, const char *address, const char *node);
 /* Applies a change, and creates the ConfigMap if it is missing. Errors are as in agent/base/clients/kube.h.
  */
-int addresses_store(struct kube *k, json_t *change, struct error *e);
+[[nodiscard]] int addresses_store(struct kube *k, json_t *change, struct error *e);
 /* Makes these the only addresses of the node, because a joining machine may reuse the name of another. The
  * list ends with NULL. Without a list, removes the node from the record. */
-int addresses_reset(struct kube *k, const char *node, const char *const *addresses, struct error *e);
+[[nodiscard]] int addresses_reset(struct kube *k, const char *node, const char *const *addresses,
+                                  struct error *e);
 
 #endif

@@ -11,6 +11,6 @@
 
 /* Runs until the process is stopped. Returns 0 if the cluster does not sign kubelet certificates, or a
  * negative errno with *e if the configuration is invalid. */
-int approver_run(struct error *e);
+[[nodiscard]] int approver_run(struct error *e);
 
 #endif

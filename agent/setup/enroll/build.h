@@ -6,6 +6,7 @@
 
 /* Encodes the payload into *ret, which is a secret. Returns -EAGAIN if etcd is unavailable, or -EBUSY if
  * another machine is joining under that name. The joiner may see *e only after -EBUSY and -ENOTSUP. */
-int enroll_build_payload(struct session *session, char **ret, size_t *ret_size, struct error *e);
+[[nodiscard]] int enroll_build_payload(struct session *session, char **ret, size_t *ret_size,
+                                       struct error *e);
 
 #endif

@@ -8,8 +8,8 @@ enum { ENROLL_ADDRESS_SIZE = 46 };
 
 /* Calls tcp_connect(), and stores the local address in canonical form. A failure is EXIT_FAILED, and the
  * message names the target. */
-int enroll_connect(const char *host, uint16_t port, const char *local, unsigned timeout_ms,
-                   char ret_local[ENROLL_ADDRESS_SIZE], struct error *e);
+[[nodiscard]] int enroll_connect(const char *host, uint16_t port, const char *local, unsigned timeout_ms,
+                                 char ret_local[ENROLL_ADDRESS_SIZE], struct error *e);
 
 struct enroll_joiner {
         const char *token, *node_name, *address; /* address: from enroll_connect(), or advertised */
@@ -29,7 +29,8 @@ struct enroll_result {
 };
 /* Performs one exchange. Returns 0, -EACCES if the server refused (*e has its message), -EIO if this side
  * rejected the server, or another negative errno if the connection failed. */
-int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e);
+[[nodiscard]] int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_result *ret,
+                                         struct error *e);
 /* Computes the pin of the cluster CA in the payload. May return -EBADMSG. */
 int enroll_payload_pin(const struct enroll_payload *payload, char out[PKI_PIN_SIZE]);
 

@@ -6,6 +6,6 @@
 #include "agent/base/config/settings.h"
 
 /* Returns 0, or -EAFNOSUPPORT with advice in *e. */
-int enroll_check_family(const struct config *cluster, const char *node_ip, struct error *e);
+[[nodiscard]] int enroll_check_family(const struct config *cluster, const char *node_ip, struct error *e);
 
 #endif

@@ -35,7 +35,7 @@ struct enroll_newcomer {
 };
 /* Checks for a rival and picks a position, by compare-and-set. The record in etcd starts as a copy of this
  * master's file. Returns -EBUSY if there is a rival, or an error of agent/base/clients/etcd.h. */
-int enroll_position_take(const struct token_store *s, const struct enroll_newcomer *who, unsigned *ret,
-                         struct error *e);
+[[nodiscard]] int enroll_position_take(const struct token_store *s, const struct enroll_newcomer *who,
+                                       unsigned *ret, struct error *e);
 
 #endif

@@ -65,8 +65,8 @@ struct enroll_server { /* constant while serving */
         bool busy;                    /* tell the peer to retry */
 };
 /* Initializes the server. `c` is this master's own configuration; it is borrowed, like root and ops. */
-int enroll_server_init(struct enroll_server *s, const char *root, const struct config *c,
-                       const struct enroll_ops *ops, struct error *e);
+[[nodiscard]] int enroll_server_init(struct enroll_server *s, const char *root, const struct config *c,
+                                     const struct enroll_ops *ops, struct error *e);
 void enroll_server_done(struct enroll_server *s);
 
 /* The callbacks that query this machine's chronyd, etcd and API server, and log to the journal. */
@@ -78,8 +78,8 @@ struct enroll_host {
         const char *etcd_endpoint; /* borrowed from config, or static */
         char admin_conf[PATH_MAX];
 };
-int enroll_host_init(struct enroll_host *h, const char *root, const struct config *c, struct enroll_ops *ret,
-                     struct error *e);
+[[nodiscard]] int enroll_host_init(struct enroll_host *h, const char *root, const struct config *c,
+                                   struct enroll_ops *ret, struct error *e);
 
 enum enroll_outcome {
         ENROLL_OUT_GRANTED,
@@ -95,7 +95,7 @@ enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const ch
  * per address, and returns after idle_s without a connection. With one process per connection, a silent
  * joiner or an unresponsive etcd delays no other client, and a hostile peer can break only its own
  * process. */
-int enroll_listen(const struct enroll_server *s, const int *fds, size_t n_fds, unsigned idle_s,
-                  struct error *e);
+[[nodiscard]] int enroll_listen(const struct enroll_server *s, const int *fds, size_t n_fds, unsigned idle_s,
+                                struct error *e);
 
 #endif

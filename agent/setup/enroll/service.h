@@ -6,6 +6,7 @@
 
 /* Serves until no client has connected for idle_s seconds. Uses the sockets that systemd passed, unless
  * `listen_on` gives an ADDRESS:PORT. Returns 0, or a negative errno with *e. */
-int enroll_service_run(const char *root, const char *listen_on, unsigned idle_s, struct error *e);
+[[nodiscard]] int enroll_service_run(const char *root, const char *listen_on, unsigned idle_s,
+                                     struct error *e);
 
 #endif

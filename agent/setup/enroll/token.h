@@ -38,18 +38,19 @@ struct token_terms {
 /* Returns true if the ID is six letters or digits. IDs come from the network, and are used in file names
  * and etcd keys. */
 bool token_id_ok(const char *id);
-int token_unknown(const char *id, struct error *e); /* sets *e; returns -ENOENT */
+[[nodiscard]] int token_unknown(const char *id, struct error *e); /* sets *e; returns -ENOENT */
 /* Convert a token to and from one JSON object. */
 char *token_render(const struct token *t);                       /* malloc'ed; NULL if out of memory */
 int token_parse(const char *text, size_t size, struct token *t); /* -EBADMSG, -EPROTO */
 
 /* Checks whether token_use() would accept the joiner's name, address and key. Returns 0 or the errors of
  * token_use(). */
-int token_usable(const struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e);
+[[nodiscard]] int token_usable(const struct token *t, int64_t now_s, const struct enroll_request *q,
+                               struct error *e);
 /* Returns true if this name and key have used the token before, which means that a join is being resumed. */
 bool token_was_used_by(const struct token *t, const struct enroll_request *q);
 /* Consumes one use. Returns 1 if it did, 0 if this name and key already have one, -EKEYEXPIRED, -EDQUOT
  * (used up), or -EPERM (restricted to another node or address). */
-int token_use(struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e);
+[[nodiscard]] int token_use(struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e);
 
 #endif

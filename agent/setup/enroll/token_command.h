@@ -11,7 +11,8 @@ struct token_access {
 };
 /* Opens the token store for a command. With --root, or if c is NULL, only the files are used. Borrows root
  * and c. */
-int token_access_open(struct token_access *a, const char *root, const struct config *c, struct error *e);
+[[nodiscard]] int token_access_open(struct token_access *a, const char *root, const struct config *c,
+                                    struct error *e);
 
 /* Creates a token and prints it after `lead`. If printing fails, the token is deleted. Standard output is
  * protected as in secret_output.h.
@@ -21,7 +22,7 @@ int token_access_open(struct token_access *a, const char *root, const struct con
  * a token that could not be stored in etcd works only here. If standard output is a
  * terminal, the command is meant for an interactive shell and passes the token on standard input (<<<), so
  * that it does not appear in the process list. */
-int token_print_new(const char *root, const struct config *c, const struct token_terms *terms,
-                    const char *lead, bool whole, struct error *e);
+[[nodiscard]] int token_print_new(const char *root, const struct config *c, const struct token_terms *terms,
+                                  const char *lead, bool whole, struct error *e);
 
 #endif

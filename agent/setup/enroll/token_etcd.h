@@ -8,13 +8,14 @@
 
 #define TOKEN_ETCD_PREFIX "/triarch/enroll/tokens/" /* + id */
 
-int token_etcd_add(const struct etcd_client *c, const struct token *t,
-                   struct error *e); /* -EEXIST without *e */
-int token_etcd_list(const struct etcd_client *c, token_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int token_etcd_add(const struct etcd_client *c, const struct token *t,
+                                 struct error *e); /* -EEXIST without *e */
+[[nodiscard]] int token_etcd_list(const struct etcd_client *c, token_fn fn, void *userdata, struct error *e);
 bool token_etcd_any(const struct etcd_client *c);
-int token_etcd_get(const struct etcd_client *c, const char *id, struct token *ret, struct error *e);
-int token_etcd_delete(const struct etcd_client *c, const char *id, struct error *e);
-int token_etcd_consume(const struct etcd_client *c, int64_t now_s, const struct enroll_request *q,
-                       struct error *e);
+[[nodiscard]] int token_etcd_get(const struct etcd_client *c, const char *id, struct token *ret,
+                                 struct error *e);
+[[nodiscard]] int token_etcd_delete(const struct etcd_client *c, const char *id, struct error *e);
+[[nodiscard]] int token_etcd_consume(const struct etcd_client *c, int64_t now_s,
+                                     const struct enroll_request *q, struct error *e);
 
 #endif

@@ -15,19 +15,19 @@ struct token_store {
  * token files. It returns TOKEN_HERE_ONLY, with a warning for the operator in *e, if etcd did not accept
  * the token and it was stored as a file. */
 enum { TOKEN_HERE_ONLY = 1 };
-int token_create(const struct token_store *s, const char *ca_key_path, const struct token_terms *terms,
-                 char out[PKI_TOKEN_SIZE], struct error *e);
+[[nodiscard]] int token_create(const struct token_store *s, const char *ca_key_path,
+                               const struct token_terms *terms, char out[PKI_TOKEN_SIZE], struct error *e);
 /* Calls fn for each token, including those that have just expired. Returns TOKEN_HERE_ONLY, with a warning
  * as above, if the tokens in etcd could not be listed. */
-int token_list(const struct token_store *s, token_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int token_list(const struct token_store *s, token_fn fn, void *userdata, struct error *e);
 /* Returns false only if it is certain that no token exists. Does not read any token. */
 bool token_any(const struct token_store *s);
 
 /* The next three functions return -ENOENT for an unknown token, or an error of agent/base/clients/etcd.h. */
-int token_get(const struct token_store *s, const char *id, struct token *ret, struct error *e);
-int token_delete(const struct token_store *s, const char *id, struct error *e);
+[[nodiscard]] int token_get(const struct token_store *s, const char *id, struct token *ret, struct error *e);
+[[nodiscard]] int token_delete(const struct token_store *s, const char *id, struct error *e);
 /* Applies token_use() to the request's token by compare-and-set. Also returns the errors of token_use(). */
-int token_consume(const struct token_store *s, int64_t now_s, const struct enroll_request *q,
-                  struct error *e);
+[[nodiscard]] int token_consume(const struct token_store *s, int64_t now_s, const struct enroll_request *q,
+                                struct error *e);
 
 #endif

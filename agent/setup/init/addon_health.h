@@ -35,10 +35,10 @@ struct addon_query {
         time_t now;
 };
 /* Reads the health. Stops at the first request that fails; errors are as in agent/base/clients/kube.h. */
-int addon_health_read(const struct addon_query *q, struct addon_healths *ret, struct error *e);
+[[nodiscard]] int addon_health_read(const struct addon_query *q, struct addon_healths *ret, struct error *e);
 /* Reads that of kube-network-policies, which is not in the list because the cluster works without it. A pod
  * is ready only while its node enforces the policies. */
-int addon_health_read_policies(const struct addon_query *q, const json_t *daemon_set,
-                               struct addon_health *ret, struct error *e);
+[[nodiscard]] int addon_health_read_policies(const struct addon_query *q, const json_t *daemon_set,
+                                             struct addon_health *ret, struct error *e);
 
 #endif

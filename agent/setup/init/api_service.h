@@ -9,8 +9,9 @@
 #include "agent/setup/init/phase_kube.h"
 
 /* Writes the Endpoints and the EndpointSlice that the API servers would otherwise maintain. */
-int api_service_put(struct phase_ctx *ctx, struct kube *k, struct error *e);
+[[nodiscard]] int api_service_put(struct phase_ctx *ctx, struct kube *k, struct error *e);
 /* Writes one EndpointSlice with the VIP. */
-int api_service_put_slice(struct phase_ctx *ctx, struct kube *k, const char *name, struct error *e);
+[[nodiscard]] int api_service_put_slice(struct phase_ctx *ctx, struct kube *k, const char *name,
+                                        struct error *e);
 
 #endif

@@ -25,10 +25,10 @@ struct crash_watch crash_watch_begin(const struct phase_ctx *ctx);
 void crash_watch_await(struct crash_watch *w, const char *name, bool awaited);
 /* Returns 0, or -EIO with the component's last error and the remedy in *e. Call it in every round of a wait;
  * it limits its own rate. */
-int crash_watch_check(struct crash_watch *w, struct error *e);
+[[nodiscard]] int crash_watch_check(struct crash_watch *w, struct error *e);
 /* Waits until the kubelet stays up, or fails like crash_watch_check(). A kubelet can register its Node and
  * then exit. Takes at most two seconds unless the kubelet exits. */
-int crash_watch_confirm_kubelet(struct crash_watch *w, struct error *e);
+[[nodiscard]] int crash_watch_confirm_kubelet(struct crash_watch *w, struct error *e);
 /* Returns the advice for a component that does not start. */
 const char *crash_watch_remedy(const struct phase_ctx *ctx);
 

@@ -6,6 +6,6 @@
 
 /* Removes a serving certificate that the kubelet has only partly written (pki/kubelet_pair.h), and then
  * restarts the kubelet. ctx->config may be NULL. */
-int phase_kubelet_repair(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int phase_kubelet_repair(struct phase_ctx *ctx, struct error *e);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Returns their DaemonSets as an array, without most of the pod template. Errors are as in
  * agent/base/clients/kube.h. */
-int pod_network_list(struct kube *k, json_t **ret, struct error *e);
+[[nodiscard]] int pod_network_list(struct kube *k, json_t **ret, struct error *e);
 
 #endif

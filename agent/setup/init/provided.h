@@ -11,13 +11,13 @@
 
 /* Records the keys that the phase certs/`sub` is about to generate ("": none), and forgets those that an
  * earlier run did not generate after all. Does nothing on a machine that joins or is a master already. */
-int provided_note_generated(const struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int provided_note_generated(const struct phase_ctx *ctx, const char *sub, struct error *e);
 /* Tests whether the cluster CA has no key here, although the API server has one. */
 bool provided_ca_is_external(const char *root, const char *cert_dir);
 /* Lists the operator's files, one path per line: pairs that init did not generate, intermediate CAs, and
  * external CAs with all that they have signed. Without the record, which older releases did not write, only
  * the last two are found. Returns 0 or a negative errno with *e; the caller frees *ret in both cases. */
-int provided_list(const char *root, const char *cert_dir, char **ret, struct error *e);
+[[nodiscard]] int provided_list(const char *root, const char *cert_dir, char **ret, struct error *e);
 /* Tests whether such a list, which may be NULL, has the line. Pure. */
 bool provided_has(const char *list, const char *line);
 

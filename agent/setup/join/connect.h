@@ -8,7 +8,8 @@ enum { JOIN_CONNECT_MS = 10000 };
 
 /* Connects to the master from the node IP, which it chooses unless it is given. Returns as enroll_connect()
  * does. */
-int join_connect(const struct join *join, char ret_node_ip[ENROLL_ADDRESS_SIZE], struct error *e);
+[[nodiscard]] int join_connect(const struct join *join, char ret_node_ip[ENROLL_ADDRESS_SIZE],
+                               struct error *e);
 /* Connects like join_connect(), but not over the address family of the node IP `unusable`. Returns the
  * socket, or a negative errno if the node IP is given or the master cannot be reached that way. */
 int join_connect_other_family(const struct join *join, const char *unusable,

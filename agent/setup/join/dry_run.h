@@ -6,6 +6,6 @@
 #include "agent/setup/join/context.h"
 
 /* Requires that join->state is loaded. */
-int join_dry_run(struct join *join, struct error *e);
+[[nodiscard]] int join_dry_run(struct join *join, struct error *e);
 
 #endif

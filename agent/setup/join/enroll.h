@@ -6,13 +6,14 @@
 
 /* Validates this node's own values and runs the preflight checks. Nothing is known about the cluster yet.
  * *ret is also stored in join->ctx.config. */
-int join_prepare(struct join *join, struct config **ret, struct error *e);
+[[nodiscard]] int join_prepare(struct join *join, struct config **ret, struct error *e);
 /* Calls join_prepare(), requests the payload from the master, and stores it in the journal. If the master
  * refuses, the journal is removed. */
-int join_payload_request(struct join *join, struct enroll_payload *ret, struct error *e);
+[[nodiscard]] int join_payload_request(struct join *join, struct enroll_payload *ret, struct error *e);
 /* Loads the payload from the journal. Returns -ENOENT without *e if there is none. */
-int join_payload_load(const struct join *join, struct enroll_payload *ret, struct error *e);
+[[nodiscard]] int join_payload_load(const struct join *join, struct enroll_payload *ret, struct error *e);
 /* Records all that the steps need after the payload has been deleted. */
-int join_record_enrollment(struct join *join, const struct enroll_payload *payload, struct error *e);
+[[nodiscard]] int join_record_enrollment(struct join *join, const struct enroll_payload *payload,
+                                         struct error *e);
 
 #endif

@@ -27,13 +27,13 @@ static inline bool join_etcd_is_external(const struct join *join) {
         return join->config->etcd_external.endpoints.n > 0;
 }
 
-int join_etcd_begin(struct join_etcd *etcd, struct join *join, const char *what, int64_t limit_us,
-                    struct error *e);
+[[nodiscard]] int join_etcd_begin(struct join_etcd *etcd, struct join *join, const char *what,
+                                  int64_t limit_us, struct error *e);
 /* Refreshes the member list from any voter. Returns false with etcd->why if no voter responds. */
 bool join_etcd_list(struct join_etcd *etcd);
 /* Shows progress with etcd->why as the reason, then pauses. Returns -ETIMEDOUT at the time limit. The caller
  * prints with progress_print() until progress_clear() has been called. */
-int join_etcd_pause(struct join_etcd *etcd, struct error *e);
+[[nodiscard]] int join_etcd_pause(struct join_etcd *etcd, struct error *e);
 /* Restarts the time limit, because there was progress. */
 void join_etcd_moved(struct join_etcd *etcd);
 

@@ -5,7 +5,7 @@
 #include "agent/setup/join/context.h"
 
 /* Adds the learner, or reuses the member that an earlier run added. */
-int join_etcd_add(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_add(struct join *join, struct error *e);
 
 enum {
         JOIN_ETCD_CONTINUE,
@@ -14,7 +14,7 @@ enum {
 };
 /* Prepares this machine's etcd member for resuming a join. Returns one of the outcomes above, or a negative
  * errno. */
-int join_etcd_resume(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_resume(struct join *join, struct error *e);
 /* Builds "--initial-cluster" for the member at peer_url: NAME=URL for every member, using `name` for that
  * member. Pure. May return -E2BIG. */
 int join_initial_cluster(const struct etcd_members *m, const char *name, const char *peer_url, char *out,

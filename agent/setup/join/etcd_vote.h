@@ -5,12 +5,12 @@
 #include "agent/setup/join/context.h"
 
 /* Waits until the voters have seen the learner start. */
-int join_etcd_started(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_started(struct join *join, struct error *e);
 /* Waits until the learner has the data and responds to clients. */
-int join_etcd_responds(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_responds(struct join *join, struct error *e);
 /* Makes the learner a voter. With an external etcd, registers this master there instead. */
-int join_etcd_promote(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_promote(struct join *join, struct error *e);
 /* Waits until this machine's etcd serves clients. */
-int join_etcd_serves(struct join *join, struct error *e);
+[[nodiscard]] int join_etcd_serves(struct join *join, struct error *e);
 
 #endif

@@ -5,8 +5,8 @@
 #include "agent/setup/join/context.h"
 
 /* Saves JOIN_FOUND. Call it before the first change. */
-int join_found_save(const struct join *join, struct error *e);
+[[nodiscard]] int join_found_save(const struct join *join, struct error *e);
 /* Loads it. If the journal has no such file, *ret lists what must always be kept. */
-int join_found_load(const char *root, char **ret, struct error *e);
+[[nodiscard]] int join_found_load(const char *root, char **ret, struct error *e);
 
 #endif

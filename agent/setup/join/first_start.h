@@ -12,6 +12,6 @@
 /* Runs the first start, after etcd's manifest is written and before the kubelet starts. If that is not
  * possible, leaves the start to the kubelet. Fails if the pod cannot be removed afterwards: such an etcd
  * must not be promoted, because nothing would restart it. */
-int join_first_start(struct join *join, struct error *e);
+[[nodiscard]] int join_first_start(struct join *join, struct error *e);
 
 #endif

@@ -8,8 +8,8 @@
 /* Sets join->ctx.gets to what this machine lacks, if the master on the command line serves a bundle. */
 void join_install_expect(struct join *join);
 /* Gets the cluster's bundle, if it has one, and installs the programs that this machine lacks. */
-int join_install(struct join *join, const struct enroll_payload *payload, struct error *e);
+[[nodiscard]] int join_install(struct join *join, const struct enroll_payload *payload, struct error *e);
 /* Loads a worker's images from that bundle. */
-int join_worker_images(struct join *join, struct error *e);
+[[nodiscard]] int join_worker_images(struct join *join, struct error *e);
 
 #endif

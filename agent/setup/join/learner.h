@@ -26,15 +26,16 @@ struct learner_note {
 };
 /* Reads the learner's note. A missing note, or that of an earlier member with the same URL, reads as
  * empty. Errors are those of agent/base/clients/etcd.h. */
-int learner_note_get(const struct etcd_client *c, const struct etcd_member *m, struct learner_note *ret,
-                     struct error *e);
-int learner_note_delete(const struct etcd_client *c, const char *peer_url, struct error *e);
+[[nodiscard]] int learner_note_get(const struct etcd_client *c, const struct etcd_member *m,
+                                   struct learner_note *ret, struct error *e);
+[[nodiscard]] int learner_note_delete(const struct etcd_client *c, const char *peer_url, struct error *e);
 
 /* Report status and request promotion, for the learner's own join. Return -ECANCELED if the learner's
  * removal has been announced. */
-int learner_describe(const struct etcd_client *c, const struct etcd_member *own, const char *cause,
-                     bool progress, struct error *e);
-int learner_promote(const struct etcd_client *c, const struct etcd_member *own, struct error *e);
+[[nodiscard]] int learner_describe(const struct etcd_client *c, const struct etcd_member *own,
+                                   const char *cause, bool progress, struct error *e);
+[[nodiscard]] int learner_promote(const struct etcd_client *c, const struct etcd_member *own,
+                                  struct error *e);
 
 /* Builds the paths of the peer certificate, which members use between each other. May return
  * -ENAMETOOLONG. */
@@ -57,7 +58,8 @@ struct learner_watch {
 };
 /* Checks the learner `m` in `members` once, and removes it if it has made no progress for patience_us.
  * Returns true if it made progress, is new or was removed. *why describes its state. */
-bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const struct etcd_members *members,
-                   const struct etcd_member *m, struct error *why);
+[[nodiscard]] bool learner_watch(struct learner_watch *w, const struct etcd_client *c,
+                                 const struct etcd_members *members, const struct etcd_member *m,
+                                 struct error *why);
 
 #endif

@@ -5,9 +5,9 @@
 #include "agent/setup/join/context.h"
 
 /* Fetches the list for the agent. */
-int join_members_fetch(struct join *join, struct error *e);
+[[nodiscard]] int join_members_fetch(struct join *join, struct error *e);
 /* Adds this machine to the list. */
-int join_members_enter(struct join *join, struct error *e);
+[[nodiscard]] int join_members_enter(struct join *join, struct error *e);
 /* Prints a warning for the closing text if the stored list tolerates too few failures. */
 void join_members_print_warning(const struct join *join);
 

@@ -5,9 +5,9 @@
 #include "agent/setup/join/context.h"
 
 /* Validates --skip-phases. A join can skip only the phases that prepare the machine. */
-int join_options_check(const struct config *c, struct error *e);
+[[nodiscard]] int join_options_check(const struct config *c, struct error *e);
 /* Stores the run options of a resuming command in JOIN_CONFIG. Options that it does not give keep their
  * values. Warns if the command changes any other setting, because those are fixed at enrollment. */
-int join_options_update(const struct join *join, struct error *e);
+[[nodiscard]] int join_options_update(const struct join *join, struct error *e);
 
 #endif

@@ -6,10 +6,10 @@
 #include "agent/setup/join/context.h"
 
 /* Records the old master, if the token names one. */
-int join_replace_note(struct join *join, const struct master_ref *old, struct error *e);
+[[nodiscard]] int join_replace_note(struct join *join, const struct master_ref *old, struct error *e);
 /* Call join->replace if there is such a record: before the new member is added, and at the end of the join.
  */
-int join_replace_begin(struct join *join, struct error *e);
-int join_replace_end(struct join *join, struct error *e);
+[[nodiscard]] int join_replace_begin(struct join *join, struct error *e);
+[[nodiscard]] int join_replace_end(struct join *join, struct error *e);
 
 #endif

@@ -25,9 +25,9 @@ const struct join_step *join_steps(enum enroll_role role);          /* terminate
 const struct join_step *join_next_step(const struct join_state *s); /* NULL if all are done */
 
 /* Runs all remaining steps. */
-int join_run(struct join *join, struct error *e);
+[[nodiscard]] int join_run(struct join *join, struct error *e);
 /* Undoes an unfinished join. Only join->root must be set. The next run completes an interrupted undo. */
-int join_undo(struct join *join, struct error *e);
+[[nodiscard]] int join_undo(struct join *join, struct error *e);
 struct reset;
 /* Leaves etcd using the join journal, because a join adds its member before it writes the manifest. */
 void join_leave_by_journal(struct reset *r);

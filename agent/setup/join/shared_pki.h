@@ -5,6 +5,6 @@
 #include "agent/setup/join/context.h"
 
 /* Writes the payload's files. Keeps an identical file, and fails on a different one. */
-int join_shared_pki(struct join *join, const struct enroll_payload *payload, struct error *e);
+[[nodiscard]] int join_shared_pki(struct join *join, const struct enroll_payload *payload, struct error *e);
 
 #endif

@@ -7,8 +7,8 @@
 
 /* Fails if --witness contradicts the role in which this machine enrolled. `triarch join` without arguments
  * resumes either role. */
-int join_witness_same(const struct join *join, struct error *e);
+[[nodiscard]] int join_witness_same(const struct join *join, struct error *e);
 /* Refuses a witness that would have nothing to vote on. */
-int join_witness_useful(const struct config *c, struct error *e);
+[[nodiscard]] int join_witness_useful(const struct config *c, struct error *e);
 
 #endif

@@ -25,6 +25,6 @@ void installed_node_done(struct installed_node *node);
 /* Fails only if this machine is a clone of a running node. It is for work that a real node must still do
  * after its address has changed. At boot, `wait_s` gives a machine without its node IP time to get a network.
  */
-int installed_refuse_clone(unsigned wait_s, struct error *e);
+[[nodiscard]] int installed_refuse_clone(unsigned wait_s, struct error *e);
 
 #endif

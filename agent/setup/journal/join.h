@@ -29,8 +29,9 @@ struct join_state {
         uint8_t key[PKI_X25519_SIZE]; /* private key; allows resuming with a used-up token */
 };
 
-int join_state_load(const char *root, struct join_state *ret, struct error *e); /* -ENOENT: no join */
-int join_state_save(const char *root, const struct join_state *s, struct error *e);
+[[nodiscard]] int join_state_load(const char *root, struct join_state *ret,
+                                  struct error *e); /* -ENOENT: no join */
+[[nodiscard]] int join_state_save(const char *root, const struct join_state *s, struct error *e);
 
 bool join_state_has(const struct join_state *s, const char *word);
 void join_state_add(struct join_state *s, const char *word);
@@ -46,21 +47,23 @@ bool join_word_has_number(enum enroll_role role, const char *word);
 
 #define JOIN_REPLACES   "replaces.json" /* as in agent/state/members/master_ref.h */
 #define JOIN_GENERATION "generation"    /* its number at enrollment, in decimal; missing if it is unknown */
-int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e);
-int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size, struct error *e);
-int join_file_remove(const char *root, const char *name, struct error *e);
+[[nodiscard]] int join_file_put(const char *root, const char *name, const void *data, size_t size,
+                                struct error *e);
+[[nodiscard]] int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size,
+                                struct error *e);
+[[nodiscard]] int join_file_remove(const char *root, const char *name, struct error *e);
 
 /* Empty marker files. */
 #define JOIN_MEMBER "member" /* this machine is about to be added to etcd */
 #define JOIN_UNDO   "undo"   /* the join is being undone */
 #define JOIN_LEFT   "left"   /* the undo has removed this machine from the cluster */
-int join_mark(const char *root, const char *name, struct error *e);
+[[nodiscard]] int join_mark(const char *root, const char *name, struct error *e);
 bool join_has(const char *root, const char *name);
 bool join_may_be_member(const char *root, const struct join_state *s);
 
 #define JOIN_FIRST "first-start" /* holds the runtime's socket while the pod may exist */
 /* Removes the pod for etcd's first start that an interrupted join left behind, if any. */
-int join_first_end(const char *root, struct error *e);
+[[nodiscard]] int join_first_end(const char *root, struct error *e);
 
 /* Returns true if /var/lib/triarch exists. A refused join removes only what it created itself. */
 bool join_base_exists(const char *root);

@@ -36,19 +36,19 @@ const char *control_pod_file(enum control_pod p); /* "etcd.yaml" */
 /* ---- the manifest of one pod ---- */
 
 /* Hides the manifest. The second function fails if there is none. */
-int control_pod_hide(enum control_pod p, struct error *e);
-int control_pod_hide_existing(enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_hide(enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_hide_existing(enum control_pod p, struct error *e);
 /* Hides the manifest and gives it another text, which is on disk before the pod stops. */
-int control_pod_hide_as(enum control_pod p, mode_t mode, const char *text, struct error *e);
+[[nodiscard]] int control_pod_hide_as(enum control_pod p, mode_t mode, const char *text, struct error *e);
 /* Tells whether control_pod_hide_as() may replace the manifest: it is a regular file that root owns. */
 bool control_pod_is_replaceable(enum control_pod p, mode_t *ret_mode);
 /* Moves the manifest, also a hidden one. */
-int control_pod_park(const char *root, enum control_pod p, struct error *e);
-int control_pod_retire(const char *root, enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_park(const char *root, enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_retire(const char *root, enum control_pod p, struct error *e);
 /* Put a hidden or a parked manifest back, durably. If the operator has written another one in the meantime,
  * they keep that one and delete the copy. */
-int control_pod_show(const char *root, enum control_pod p, struct error *e);
-int control_pod_unpark(const char *root, enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_show(const char *root, enum control_pod p, struct error *e);
+[[nodiscard]] int control_pod_unpark(const char *root, enum control_pod p, struct error *e);
 /* Finds etcd's manifest in any place. Writes its path without the root, or "". */
 void control_pod_find_etcd(const char *root, char out[PATH_MAX]);
 
@@ -75,18 +75,20 @@ void control_pods_settle(void);
 /* ---- several pods. Functions with a `data_dir` return once etcd has released it ---- */
 
 /* Hides and stops etcd and the API server. Restarts the kubelet, which also clears its back-off. */
-int control_pods_stop_member(const struct config *c, const char *data_dir, struct error *e);
+[[nodiscard]] int control_pods_stop_member(const struct config *c, const char *data_dir, struct error *e);
 /* Shows both again, without waiting. */
-int control_pods_start_member(struct error *e);
+[[nodiscard]] int control_pods_start_member(struct error *e);
 /* Stops all pods while the kubelet is stopped. Hides only etcd, which then stays down after a reboot. */
-int control_pods_stop_all(const struct config *c, const char *data_dir, struct error *e);
+[[nodiscard]] int control_pods_stop_all(const struct config *c, const char *data_dir, struct error *e);
 /* Parks and stops all pods. With a root, only moves the manifests. */
-int control_pods_park(const char *root, const struct config *c, const char *data_dir, struct error *e);
+[[nodiscard]] int control_pods_park(const char *root, const struct config *c, const char *data_dir,
+                                    struct error *e);
 
 /* The last three skip an external etcd, which belongs to the operator even if it is a static pod here. */
-int control_pods_retire(const char *root, const struct config *c, struct error *e);
+[[nodiscard]] int control_pods_retire(const char *root, const struct config *c, struct error *e);
 /* Stops the retired pods, and the kubelet. */
-int control_pods_stop_retired(const struct config *c, const struct vrrp_ip *node_ip, struct error *e);
+[[nodiscard]] int control_pods_stop_retired(const struct config *c, const struct vrrp_ip *node_ip,
+                                            struct error *e);
 /* Returns the port of the first pod that still accepts connections, or 0. */
 unsigned control_pods_open_port(const struct config *c, const struct vrrp_ip *node_ip);
 

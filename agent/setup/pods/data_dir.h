@@ -6,8 +6,8 @@
 #include "agent/state/render/static_pod.h"
 
 /* Gets the real paths of the etcd pod's --data-dir and --wal-dir. `wal` is "" without that flag. */
-int data_dir_of_pod(const char *root, const struct static_pod *pod, char data[PATH_MAX], char wal[PATH_MAX],
-                    struct error *e);
+[[nodiscard]] int data_dir_of_pod(const char *root, const struct static_pod *pod, char data[PATH_MAX],
+                                  char wal[PATH_MAX], struct error *e);
 /* Tests the lock that etcd holds on its database for as long as it runs. */
 bool data_dir_in_use(const char *data_dir);
 /* Renames PATH/NAME to NAME.before-TIME, without replacing a file, and prints a line for `phase`. A missing

@@ -17,6 +17,6 @@ void preflight_kubelet_again(const struct phase_ctx *ctx, struct node_findings *
  * accepts the machine as it was at its installation, not each later change. */
 bool preflight_is_silenced(const struct phase_ctx *ctx, const char *check);
 /* Creates that file from ignorePreflightErrors, for a worker, which has no configuration file. */
-int preflight_store_ignored(struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int preflight_store_ignored(struct phase_ctx *ctx, struct error *e);
 
 #endif

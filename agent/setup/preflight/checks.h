@@ -37,19 +37,19 @@ struct preflight {
 /* Runs all checks and prints the findings in kubeadm's format: "[ERROR Port-6443]: ...". Returns 0, or
  * -EPERM with *e (EXIT_PREFLIGHT) if there is an error that --ignore-preflight-errors does not name. With
  * --root, only the checks that concern the tree are run. */
-int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e);
+[[nodiscard]] int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e);
 
 /* The phases "preflight" and "images" of init and join. */
-int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e);
-int phase_images(struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e);
+[[nodiscard]] int phase_images(struct phase_ctx *ctx, const char *sub, struct error *e);
 
 /* Run the checks that a join can perform only after it has received the cluster's configuration, and the
  * checks of an external etcd, which also need the etcd client files. Both return as preflight_run() does. */
-int preflight_run_joined(const struct phase_ctx *ctx, struct error *e);
-int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int preflight_run_joined(const struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e);
 /* Checks the files that flags name, for a joining machine. `digests` may be NULL. */
 #define PREFLIGHT_FILE_CHECK "FileRequired"
-int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, struct error *e);
+[[nodiscard]] int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, struct error *e);
 /* Returns true if this etcd version ("3.5.26") is new enough for the Kubernetes version ("v1.36.2").
  * *ret_least is set to the minimum version, a static string. Pure. */
 bool preflight_etcd_version(const char *version, const char *kubernetes, const char **ret_least);

@@ -12,6 +12,6 @@ typedef void (*retire_stopped_fn)(const struct config *c);
 
 /* Runs the shutdown. It is idempotent, and must be repeated after a failure. Fails on a machine that is
  * not marked as retired. */
-int retire_run(struct reconcile *x, retire_stopped_fn stopped, struct error *e);
+[[nodiscard]] int retire_run(struct reconcile *x, retire_stopped_fn stopped, struct error *e);
 
 #endif

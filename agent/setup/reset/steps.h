@@ -47,7 +47,7 @@ struct reset {
 };
 
 /* Loads the state from config.yaml and the join journal. cert_dir is the value of --cert-dir, or NULL. */
-int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
+[[nodiscard]] int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
 /* Fills in the paths and what belongs to triarch, as a part of reset_load(). */
 void reset_find_scope(struct reset *r);
 /* Tests by the VIP's member list whether all other members are witnesses. */
@@ -77,7 +77,7 @@ struct reset_cluster {
 /* Asks the other masters, and then this one, with short timeouts. Needs only etcd's manifest, or the
  * configuration of an external etcd. Returns -ENOENT without either, or else the error of the last endpoint.
  */
-int reset_ask_cluster(const struct reset *r, struct reset_cluster *ret, struct error *e);
+[[nodiscard]] int reset_ask_cluster(const struct reset *r, struct reset_cluster *ret, struct error *e);
 /* Sets r->journal.left and .upgrade from that answer, which is NULL if there is none. A master that a
  * recovery has removed has not left, because it may have newer data than the cluster. */
 void reset_note_standing(struct reset *r, const struct reset_cluster *c);
@@ -89,7 +89,8 @@ void reset_note_standing(struct reset *r, const struct reset_cluster *c);
 /* Deletes a master's Node object. Call it after the master has left etcd, and its kubelet and pods have
  * stopped. Never fails: a problem is a warning. */
 void reset_node(struct reset *r);
-int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, but can fail */
+[[nodiscard]] int reset_node_delete(const struct reset *r, const char *name,
+                                    struct error *e); /* the same, but can fail */
 /* Marks a worker's Node as not Ready, with the kubelet's own credentials. Call it after the kubelet has
  * stopped, or the kubelet would overwrite the status. Never fails, as above; takes at most 20 seconds. */
 void reset_node_not_ready(struct reset *r);
@@ -98,15 +99,15 @@ void reset_node_not_ready(struct reset *r);
 void reset_vip_member(struct reset *r);
 /* Stops the agent and the enrollment service, removes the VIP from the interface, and stops all static
  * pods except etcd. With --root, b is NULL here and below. */
-int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
+[[nodiscard]] int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
 /* Stops etcd, then the kubelet, and then the other pods. This is the next step. */
-int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
+[[nodiscard]] int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
 /* Restores the host's settings and calls reset_files(). This is the last step. */
-int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
+[[nodiscard]] int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
 /* Deletes flannel's interfaces and its subnet file. Call it after the pods have stopped. */
-int reset_pod_network(struct reset *r, struct error *e);
+[[nodiscard]] int reset_pod_network(struct reset *r, struct error *e);
 /* Deletes the static pod manifests. If `etcd` is set, then moves etcd's to RESET_ETCD_MANIFEST. */
-int reset_manifests(struct reset *r, bool etcd, struct error *e);
+[[nodiscard]] int reset_manifests(struct reset *r, bool etcd, struct error *e);
 /* Waits at most a minute, and only if the kubelet is running, until the ports of the deleted static pods
  * are closed. If `etcd` is set, also waits until the kubelet has cleaned up the static pods. */
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
@@ -116,11 +117,11 @@ unsigned reset_count_pods(const char *dir, bool of_static);
 const char *reset_kubelet_dir(const struct config *c);
 /* Tests whether reset_etcd_data() would delete a database. */
 bool reset_has_data(const struct reset *r);
-int reset_etcd_data(struct reset *r, struct error *e);
+[[nodiscard]] int reset_etcd_data(struct reset *r, struct error *e);
 /* Unmounts and deletes the pods' Secrets and tokens. Leaves their persistent volumes as they are. */
-int reset_secret_volumes(struct reset *r, struct error *e);
+[[nodiscard]] int reset_secret_volumes(struct reset *r, struct error *e);
 /* Deletes etcd's data and all other files that triarch created. */
-int reset_files(struct reset *r, struct error *e);
+[[nodiscard]] int reset_files(struct reset *r, struct error *e);
 
 /* ---- keeping (agent/base/common/destroy.h) ---- */
 
@@ -148,12 +149,12 @@ void reset_journal_store(struct reset *r);
 /* ---- deleting; all paths are without the root, and reset_keeps() is obeyed ---- */
 
 /* Removes the file, and the temporary file that an interrupted run may have left (agent/base/util/file.h). */
-int reset_remove_file(struct reset *r, const char *path, struct error *e);
+[[nodiscard]] int reset_remove_file(struct reset *r, const char *path, struct error *e);
 /* Deletes the entries that match one of the NULL-terminated fnmatch(3) patterns (NULL: all), except
  * lost+found and the paths in `except` (may be NULL). `dir` may be a link or a mount point. Below it, links
  * are not followed, and mounted file systems are kept with a warning. */
-int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *const *except,
-                    struct error *e);
+[[nodiscard]] int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns,
+                                  const char *const *except, struct error *e);
 /* Returns true if `dir` exists inside the root. Warns about a link that leads elsewhere. */
 bool reset_can_enter(struct reset *r, const char *dir);
 bool reset_is_link(const struct reset *r, const char *path);
@@ -164,7 +165,7 @@ void reset_dir_print_kept(const struct reset *r, const char *dir, const char *re
 struct reset_etcd {
         char name[254], peer_url[256], initial_cluster[2048], data_dir[PATH_MAX], ca_file[PATH_MAX];
 };
-int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e);
+[[nodiscard]] int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e);
 /* Reads the manifest of this machine's member. Returns false if there is no valid one. */
 bool reset_etcd_load(const struct reset *r, struct reset_etcd *ret);
 /* Returns the address in peer_url, or none. Pure. */

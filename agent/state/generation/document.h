@@ -17,7 +17,8 @@ enum { GENERATION_MAX = 64 * 1024 }; /* bytes of JSON */
 
 /* Creates a generation. `patches` is borrowed and may be NULL. Returns -E2BIG, -EINVAL (invalid UTF-8) or
  * -ENOMEM with *e. */
-int generation_new(int64_t number, const struct config *c, json_t *patches, json_t **ret, struct error *e);
+[[nodiscard]] int generation_new(int64_t number, const struct config *c, json_t *patches, json_t **ret,
+                                 struct error *e);
 /* Validates a generation, and checks that no patch name escapes its directory. Pure. */
 bool generation_is_valid(const json_t *g);
 /* Returns true if both have the same configuration and patches, regardless of their numbers. */
@@ -42,11 +43,12 @@ static inline int generation_set_rewrites(json_t *g) {
 
 /* Parses the generation's configuration with the node name and node IP of `own`. The result is not
  * necessarily what that master runs: see merge.h. */
-int generation_config(const json_t *g, const struct config *own, struct config **ret, struct error *e);
+[[nodiscard]] int generation_config(const json_t *g, const struct config *own, struct config **ret,
+                                    struct error *e);
 
 /* Read patches from a directory, and write them to one. Read errors are as in patches_load(). */
-int generation_patches_read(const char *dir, json_t **ret, struct error *e);
-int generation_patches_write(const json_t *patches, const char *dir, struct error *e);
+[[nodiscard]] int generation_patches_read(const char *dir, json_t **ret, struct error *e);
+[[nodiscard]] int generation_patches_write(const json_t *patches, const char *dir, struct error *e);
 /* Returns the directory in which a master stores the patches: below TRIARCH_PATCHES_DIR, named after their
  * hash. Returns NULL if there are no patches. */
 const char *generation_patches_dir(const json_t *patches, char out[PATH_MAX]);

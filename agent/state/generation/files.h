@@ -16,11 +16,11 @@
 
 /* Adds the files that the configuration of `g` names, if any. They come from `given` (may be NULL), from this
  * master's disk, or from a generation in `rec`. -E2BIG if the generation becomes too large. */
-int generation_files_attach(json_t *g, const struct file_set *given, const struct record *rec,
-                            const char *root, const struct config *own, struct error *e);
+[[nodiscard]] int generation_files_attach(json_t *g, const struct file_set *given, const struct record *rec,
+                                          const char *root, const struct config *own, struct error *e);
 /* Gets the files of `g` from this master's disk or, if they are missing or edited there, by decrypting them.
  * *ret is empty if `g` has none, and needs file_set_done() in every case. */
-int generation_files(const json_t *g, const char *root, const struct config *own, struct file_set *ret,
-                     struct error *e);
+[[nodiscard]] int generation_files(const json_t *g, const char *root, const struct config *own,
+                                   struct file_set *ret, struct error *e);
 
 #endif

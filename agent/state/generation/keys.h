@@ -19,23 +19,26 @@
 #include "pki/crypt.h"
 
 /* Reads the state of encryption from a generation. */
-int generation_keys(const json_t *g, const struct config *own, struct key_state *ret, struct error *e);
+[[nodiscard]] int generation_keys(const json_t *g, const struct config *own, struct key_state *ret,
+                                  struct error *e);
 /* Reads the state of the rotations from a generation. */
-int generation_rotations(const json_t *g, const struct config *own, struct rotations *ret, struct error *e);
+[[nodiscard]] int generation_rotations(const json_t *g, const struct config *own, struct rotations *ret,
+                                       struct error *e);
 /* Returns true if the text of a configuration has such a state. */
 bool generation_names_rotation(const char *text);
 
 /* Gets the keys of `s` that this master lacks from another master, and stores them. Blocks for some seconds.
  * Returns -ENOKEY if no master has answered. */
-int generation_keys_fetch(const struct etcd_client *c, const struct config *own, const struct key_state *s,
-                          struct error *e);
+[[nodiscard]] int generation_keys_fetch(const struct etcd_client *c, const struct config *own,
+                                        const struct key_state *s, struct error *e);
 /* Does the same for the CAs and service account keys of the records that differ. */
-int generation_signers_fetch(const struct etcd_client *c, const struct config *own,
-                             const struct rotations *from, const struct rotations *to, struct error *e);
+[[nodiscard]] int generation_signers_fetch(const struct etcd_client *c, const struct config *own,
+                                           const struct rotations *from, const struct rotations *to,
+                                           struct error *e);
 /* Answers the open requests for the keys of the desired generation. Errors are as in
  * agent/base/clients/etcd.h. */
-int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct record *rec,
-                           struct error *e);
+[[nodiscard]] int generation_keys_answer(const struct etcd_client *c, const struct config *own,
+                                         const struct record *rec, struct error *e);
 
 /* ---- the messages (keys_wire.c). `shared` is derived from sa.key. Functions return 0 or a negative errno */
 

@@ -100,11 +100,11 @@ int record_copy(const struct record *rec, struct record *ret);
 
 /* Loads the record, and frees what *ret held before. Also returns 0 if the key does not exist; current_gen
  * is then NULL. Errors are as in agent/base/clients/etcd.h, plus -EPROTO. */
-int record_load(const struct etcd_client *c, struct record *ret, struct error *e);
+[[nodiscard]] int record_load(const struct etcd_client *c, struct record *ret, struct error *e);
 /* Stores the record. Returns 1 if it was written, or 0 if another writer was first. The record must be
  * loaded again before the next write. */
-int record_store(const struct etcd_client *c, const struct record *rec, struct error *e);
+[[nodiscard]] int record_store(const struct etcd_client *c, const struct record *rec, struct error *e);
 /* Uses this master's configuration as the first generation if the key does not exist. */
-int record_assume(struct record *rec, const struct config *own, struct error *e);
+[[nodiscard]] int record_assume(struct record *rec, const struct config *own, struct error *e);
 
 #endif

@@ -6,6 +6,7 @@
 #include "agent/base/config/settings.h"
 #include "pki/pki.h"
 
-int cluster_id_of(const char *root, const struct config *c, char out[PKI_CLUSTER_ID_SIZE], struct error *e);
+[[nodiscard]] int cluster_id_of(const char *root, const struct config *c, char out[PKI_CLUSTER_ID_SIZE],
+                                struct error *e);
 
 #endif

@@ -32,7 +32,7 @@ struct keyring { /* some keys in memory; zeros are the empty ring */
 void keyring_done(struct keyring *r); /* wipes the keys */
 
 /* Adds a random key to `r`, which must have room. */
-int keyring_generate(struct keyring *r, struct key_id *ret, struct error *e);
+[[nodiscard]] int keyring_generate(struct keyring *r, struct key_id *ret, struct error *e);
 /* Adds the key in the text of a key file, which may be NULL. Returns false if it is not the key `id`. */
 bool keyring_add_text(struct keyring *r, struct key_id id, const char *text);
 /* Returns a key that the state needs and `r` lacks, or NULL. Borrowed from `s`. */
@@ -50,10 +50,12 @@ bool keyring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]
 /* Adds those keys of the state that this machine has to *ret. A damaged file counts as missing. */
 void keyring_load(const char *root, const char *cert_dir, const struct key_state *s, struct keyring *ret);
 /* Writes the keys that this machine lacks. */
-int keyring_store(const char *root, const char *cert_dir, const struct keyring *r, struct error *e);
+[[nodiscard]] int keyring_store(const char *root, const char *cert_dir, const struct keyring *r,
+                                struct error *e);
 /* Derives the EncryptionConfiguration of a state from the stored keys. Returns 1 if the file was written, 0
  * if it exists or encryption is off, and -ENOKEY if a key is missing. */
-int keyring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e);
+[[nodiscard]] int keyring_install(const char *root, const char *cert_dir, const struct key_state *s,
+                                  struct error *e);
 
 /* ---- signers. A ring needs both signers of each record in `to` that differs from the
  * record in `from`, or of every record if `from` is NULL ---- */
@@ -71,6 +73,7 @@ const struct pki_id *keyring_missing_signer(const struct keyring *r, const struc
 /* The parts of keyring_to_json(), keyring_from_json() and keyring_store() that deal with signers. */
 json_t *keyring_signers_to_json(const struct keyring *r);
 int keyring_signers_from_json(const json_t *list, struct keyring *ret);
-int keyring_store_signers(const char *root, const char *cert_dir, const struct keyring *r, struct error *e);
+[[nodiscard]] int keyring_store_signers(const char *root, const char *cert_dir, const struct keyring *r,
+                                        struct error *e);
 
 #endif

@@ -16,7 +16,8 @@ void ring_files_done(struct ring_files *f); /* wipes the keys */
 /* Reads the newest RING_FILES_MAX keys. Skips a file that is damaged or cannot be read. */
 void ring_files_load(const char *root, const char *cert_dir, struct ring_files *ret);
 /* Writes the keys that this machine lacks, the oldest first. */
-int ring_files_store(const char *root, const char *cert_dir, const struct ring_files *f, struct error *e);
+[[nodiscard]] int ring_files_store(const char *root, const char *cert_dir, const struct ring_files *f,
+                                   struct error *e);
 
 /* Returns NULL if memory runs out. */
 json_t *ring_files_to_json(const struct ring_files *f);

@@ -21,10 +21,11 @@ struct secrets_store { /* all fields are borrowed */
 };
 /* Calls fn for each Secret, with its "NAMESPACE/NAME". A negative result stops the scan and is returned. */
 typedef int (*secrets_fn)(void *userdata, const char *name, const char *provider);
-int secrets_each(const struct secrets_store *store, secrets_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int secrets_each(const struct secrets_store *store, secrets_fn fn, void *userdata,
+                               struct error *e);
 /* Confirms a scan that has found no Secret, which may have looked in the wrong place. Returns -ENODATA if the
  * API server has Secrets nevertheless. */
-int secrets_check_empty(const struct secrets_store *store, struct kube *k, struct error *e);
+[[nodiscard]] int secrets_check_empty(const struct secrets_store *store, struct kube *k, struct error *e);
 
 /* The progress of a rewrite, which scans until it finds nothing to do. Zeros are the beginning. */
 struct secrets_rewrite {
@@ -36,7 +37,7 @@ struct secrets_rewrite {
 };
 /* Rewrites the next page of Secrets through an API server whose active provider is `active`. Call it until
  * w->clean is set. After an error, the next call tries again. */
-int secrets_rewrite_page(const struct secrets_store *store, struct kube *k, struct key_id active,
-                         struct secrets_rewrite *w, struct error *e);
+[[nodiscard]] int secrets_rewrite_page(const struct secrets_store *store, struct kube *k,
+                                       struct key_id active, struct secrets_rewrite *w, struct error *e);
 
 #endif

@@ -20,7 +20,7 @@ enum admission_scope {
  * true if the caller should repeat the request. *tries starts as 0. Prints each change to stdout. */
 bool admission_retry(struct kube *k, enum admission_scope scope, const struct error *why, unsigned *tries);
 /* Returns 0, or a negative errno as in kube.h. */
-int admission_end_undo(struct kube *k, struct error *e);
+[[nodiscard]] int admission_end_undo(struct kube *k, struct error *e);
 /* Tries the writes of a rollout as dry runs, and exempts them if necessary. The real writes report what still
  * fails. */
 void admission_unblock_rollout(struct kube *k, const struct config *c, bool with_addons);

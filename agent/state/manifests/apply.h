@@ -18,10 +18,10 @@ enum manifests_mode {
  * fail.
  *
  * Returns 0 with the results in *x, -EBUSY if another run is in progress, or another negative errno. */
-int manifests_apply(struct kube *k, struct inventory *x, const struct config *c, enum manifests_mode mode,
-                    struct error *e);
+[[nodiscard]] int manifests_apply(struct kube *k, struct inventory *x, const struct config *c,
+                                  enum manifests_mode mode, struct error *e);
 /* Returns false if no object failed. Otherwise formats the first failure. */
-bool manifests_failure(const struct inventory *x, struct error *ret);
+[[nodiscard]] bool manifests_failure(const struct inventory *x, struct error *ret);
 /* Prints the API server's warnings about the applied objects, from whichever run applied them. */
 void manifests_print_warnings(const struct inventory *x);
 

@@ -26,7 +26,7 @@ typedef int (*document_fn)(void *userdata, json_t *document, unsigned line, stru
 
 /* Calls fn for each document that is not empty. Returns 0, or a negative errno with the position in *e. No
  * message quotes a value. */
-int documents_read(struct documents_input *in, const char *text, size_t size, const char *file,
-                   document_fn fn, void *userdata, struct error *e);
+[[nodiscard]] int documents_read(struct documents_input *in, const char *text, size_t size, const char *file,
+                                 document_fn fn, void *userdata, struct error *e);
 
 #endif

@@ -50,9 +50,9 @@ struct inventory {
 void inventory_done(struct inventory *x);
 
 /* *ret needs inventory_done() in every case. */
-int inventory_load(struct kube *k, struct inventory *ret, struct error *e);
+[[nodiscard]] int inventory_load(struct kube *k, struct inventory *ret, struct error *e);
 /* Returns -EBUSY if another run has written since the load or the last store. */
-int inventory_store(struct kube *k, struct inventory *x, struct error *e);
+[[nodiscard]] int inventory_store(struct kube *k, struct inventory *x, struct error *e);
 /* Returns the "objects" array. */
 json_t *inventory_json(const struct inventory *x);
 

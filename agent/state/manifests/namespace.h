@@ -7,7 +7,7 @@
 #include "agent/state/manifests/set.h"
 
 /* Gives this namespace to each object that needs one and has none. The set must not be packed yet. */
-int manifest_set_fill_namespace(struct manifest_set *s, const char *namespace, struct error *e);
+[[nodiscard]] int manifest_set_fill_namespace(struct manifest_set *s, const char *namespace, struct error *e);
 /* Adds a warning to the set if objects go to `default` that seem to be meant for another namespace. */
 void manifest_set_warn_default(struct manifest_set *s);
 /* Adds a warning for each namespace that the set uses, and that neither it, `other` nor Kubernetes creates.

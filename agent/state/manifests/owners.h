@@ -31,6 +31,7 @@ struct owned_volume {
 };
 /* Finds a volume that the deletion of `live` would delete. Returns a negative errno with *e if it can neither
  * find one nor rule one out. */
-int owners_find_volume(struct owners *o, const json_t *live, struct owned_volume *ret, struct error *e);
+[[nodiscard]] int owners_find_volume(struct owners *o, const json_t *live, struct owned_volume *ret,
+                                     struct error *e);
 
 #endif

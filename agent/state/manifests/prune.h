@@ -32,10 +32,10 @@ bool prune_is_kept(const struct prune_result *result);
 
 /* Decides whether a live object may be deleted, by what its deletion would destroy. Fails if that is unknown.
  */
-int prune_decide(struct pruner *p, const struct kube_ref *ref, const json_t *live, struct prune_result *ret,
-                 struct error *e);
+[[nodiscard]] int prune_decide(struct pruner *p, const struct kube_ref *ref, const json_t *live,
+                               struct prune_result *ret, struct error *e);
 /* Deletes an object that has left the files, if the rules allow it. */
-int prune_object(struct pruner *p, const struct kube_ref *ref, bool dry_run, struct prune_result *ret,
-                 struct error *e);
+[[nodiscard]] int prune_object(struct pruner *p, const struct kube_ref *ref, bool dry_run,
+                               struct prune_result *ret, struct error *e);
 
 #endif

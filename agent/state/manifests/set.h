@@ -35,27 +35,29 @@ struct manifest_set { /* zeros are the empty set */
 void manifest_set_done(struct manifest_set *s);
 
 /* Adds the objects of a text. Skips Helm's hooks for tests, deletions and rollbacks. Pure. */
-int manifest_set_parse(struct manifest_set *s, const char *text, size_t size, const char *file,
-                       struct error *e);
+[[nodiscard]] int manifest_set_parse(struct manifest_set *s, const char *text, size_t size, const char *file,
+                                     struct error *e);
 /* Reads the files and directories in `paths`, skips references to stored sets, and packs the result. A
  * directory gives the .yaml, .yml and .json files below it. `namespace` is for objects that have none, and
  * may be NULL. */
-int manifest_set_read(const struct str_list *paths, const char *namespace, struct manifest_set *ret,
-                      struct error *e);
+[[nodiscard]] int manifest_set_read(const struct str_list *paths, const char *namespace,
+                                    struct manifest_set *ret, struct error *e);
 /* Does so for c->manifests, and replaces the paths in that field with ret->ref. */
-int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e);
+[[nodiscard]] int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e);
 /* Fails if the change from one set to the other prunes an object because its file in `given` has become
  * empty. Pure. */
-int manifest_set_check_emptied(const struct manifest_set *given, const struct manifest_set *from,
-                               const struct manifest_set *to, struct error *e);
+[[nodiscard]] int manifest_set_check_emptied(const struct manifest_set *given,
+                                             const struct manifest_set *from, const struct manifest_set *to,
+                                             struct error *e);
 
 /* Sets `packed` and `ref`. */
-int manifest_set_pack(struct manifest_set *s, struct error *e);
+[[nodiscard]] int manifest_set_pack(struct manifest_set *s, struct error *e);
 /* Returns -EBADMSG for invalid data. `what` names it in messages. Pure. */
-int manifest_set_unpack(const void *data, size_t size, const char *what, struct manifest_set *ret,
-                        struct error *e);
+[[nodiscard]] int manifest_set_unpack(const void *data, size_t size, const char *what,
+                                      struct manifest_set *ret, struct error *e);
 /* Adds the objects of `from`, which replace those of the same name. */
-int manifest_set_merge(struct manifest_set *s, const struct manifest_set *from, struct error *e);
+[[nodiscard]] int manifest_set_merge(struct manifest_set *s, const struct manifest_set *from,
+                                     struct error *e);
 
 /* Tests whether both name the same object, in whatever version of its API group. */
 bool manifest_ref_same(const struct kube_ref *a, const struct kube_ref *b);

@@ -19,16 +19,16 @@ enum { MANIFESTS_SECRET_NAME = sizeof "triarch-manifests-" + MANIFESTS_REF };
 /* Names the Secret with one part of a set. The result borrows from `name`. Pure. */
 struct kube_ref manifests_secret_of(const char *ref, size_t part, char name[MANIFESTS_SECRET_NAME]);
 
-int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
+[[nodiscard]] int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
 /* Appends the references of a configuration's sets: the bundle's, and then the operator's. */
-int manifests_refs(const struct config *c, struct str_list *list, struct error *e);
+[[nodiscard]] int manifests_refs(const struct config *c, struct str_list *list, struct error *e);
 /* Merges the sets whose references are in `refs`, separated by spaces. `refs` and `given` may be NULL.
  * *ret needs manifest_set_done() in every case. */
-int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
-                   struct manifest_set *ret, struct error *e);
+[[nodiscard]] int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
+                                 struct manifest_set *ret, struct error *e);
 /* Checks, without reading them, that the sets of a configuration exist. Returns -ENOENT if one does not. */
-int manifests_check_stored(struct kube *k, const struct config *c, struct error *e);
+[[nodiscard]] int manifests_check_stored(struct kube *k, const struct config *c, struct error *e);
 /* Deletes the sets that are not in `used`, except recent ones, whose rollout may be about to start. */
-int manifests_collect(struct kube *k, const struct str_list *used, struct error *e);
+[[nodiscard]] int manifests_collect(struct kube *k, const struct str_list *used, struct error *e);
 
 #endif

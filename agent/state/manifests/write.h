@@ -29,7 +29,7 @@ struct write_result {
 
 /* Applies the object. Returns 0, or a negative errno as in agent/base/clients/kube_any.h with the file and
  * line in *e. *ret is set in every case. Neither has a value of a Secret. */
-int manifest_write(struct kube_any *api, const struct manifest *m, struct write_options options,
-                   struct write_result *ret, struct error *e);
+[[nodiscard]] int manifest_write(struct kube_any *api, const struct manifest *m, struct write_options options,
+                                 struct write_result *ret, struct error *e);
 
 #endif

@@ -11,6 +11,6 @@ enum { KEYFILE_MAX = 16 * 1024 };
 /* Loads the keys. The file must be a regular file owned by root or the current user, not writable by its
  * group, and not accessible to others. Returns 0, or a negative errno with *e, which names the file and
  * line. The caller wipes *ret, even after a failure. May block on the disk. */
-int keyfile_load(const char *path, struct vrrp_keys *ret, struct error *e);
+[[nodiscard]] int keyfile_load(const char *path, struct vrrp_keys *ret, struct error *e);
 
 #endif

@@ -39,23 +39,26 @@ struct lost {
 /* Gets the member list that a recovery on this machine starts from: the newest of root's list, the agent's
  * copies and `other` (from a snapshot; may be NULL). Generation 0 means that there is none. Changes
  * nothing. */
-int lost_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
-                   struct vrrp_list *ret, struct error *e);
+[[nodiscard]] int lost_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
+                                 struct vrrp_list *ret, struct error *e);
 /* Marks all other machines in that list as lost, and makes this machine the only member. Only writes
  * files, and may be repeated. triarch-reconcile must not be running. A running agent applies the result
  * immediately, and reconcile_once() copies both lists into an etcd that has no keys below /triarch/.
  * Returns -EPERM if this machine is retired. */
-int lost_recover(const char *root, const struct config *c, const struct vrrp_list *other, struct error *e);
+[[nodiscard]] int lost_recover(const char *root, const struct config *c, const struct vrrp_list *other,
+                               struct error *e);
 
 /* These read the list from disk or from etcd. *ret is all zero if there is none. ret_revision may be NULL. */
-int lost_load(const char *root, struct lost *ret, struct error *e);
-int lost_read(const struct etcd_client *client, struct lost *ret, uint64_t *ret_revision, struct error *e);
-int lost_store(const char *root, const struct lost *l, struct error *e);
+[[nodiscard]] int lost_load(const char *root, struct lost *ret, struct error *e);
+[[nodiscard]] int lost_read(const struct etcd_client *client, struct lost *ret, uint64_t *ret_revision,
+                            struct error *e);
+[[nodiscard]] int lost_store(const char *root, const struct lost *l, struct error *e);
 /* Writes the list to etcd. Returns the same values as etcd_put_if(). */
-int lost_write(const struct etcd_client *client, const struct lost *l, uint64_t revision, struct error *e);
+[[nodiscard]] int lost_write(const struct etcd_client *client, const struct lost *l, uint64_t revision,
+                             struct error *e);
 /* Removes the machine with this name or address, which can no longer come back. Returns 1 if it was in
  * etcd's list, and 0 if it was not. */
-int lost_forget(const struct etcd_client *client, const char *machine, struct error *e);
+[[nodiscard]] int lost_forget(const struct etcd_client *client, const char *machine, struct error *e);
 
 /* ---- lost.c: pure ---- */
 

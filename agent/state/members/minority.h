@@ -23,10 +23,10 @@ bool minority_by_record(size_t members, const struct vrrp_list *list, const stru
 void minority_load_list(const char *root, struct vrrp_list *ret);
 /* Checks the members that `client` has just listed. Returns 0, -ENOLINK if they are a minority, or an error
  * of agent/base/clients/etcd.h. Sends a request only if the members are too few. */
-int minority_refuse(const char *root, const struct etcd_client *client, const struct etcd_members *members,
-                    struct error *e);
+[[nodiscard]] int minority_refuse(const char *root, const struct etcd_client *client,
+                                  const struct etcd_members *members, struct error *e);
 /* Calls etcd_member_list() and minority_refuse(). *ret is also valid after -ENOLINK. */
-int minority_list_checked(const char *root, const struct etcd_client *client, struct etcd_members *ret,
-                          struct error *e);
+[[nodiscard]] int minority_list_checked(const char *root, const struct etcd_client *client,
+                                        struct etcd_members *ret, struct error *e);
 
 #endif

@@ -16,9 +16,9 @@ enum { PASSWORDS_LINE_SIZE = sizeof "255 0123456789abcdef\n" };
 size_t passwords_line(uint8_t vrid, const struct vrrp_password *password, char out[PASSWORDS_LINE_SIZE]);
 /* Finds the password of a VRID in the text of the file `path`. Fails with *e if it has none, or if an earlier
  * line is malformed. Pure. */
-int passwords_find(const char *text, const char *path, uint8_t vrid, struct vrrp_password *ret,
-                   struct error *e);
+[[nodiscard]] int passwords_find(const char *text, const char *path, uint8_t vrid, struct vrrp_password *ret,
+                                 struct error *e);
 /* Reads the file, and calls passwords_find(). */
-int passwords_load(const char *path, uint8_t vrid, struct vrrp_password *ret, struct error *e);
+[[nodiscard]] int passwords_load(const char *path, uint8_t vrid, struct vrrp_password *ret, struct error *e);
 
 #endif

@@ -18,10 +18,10 @@ struct retired {
 };
 
 int retired_parse(const char *text, size_t size, struct retired *ret); /* pure; 0, -EBADMSG or -EPROTO */
-int retired_load(const char *root, struct retired *ret, struct error *e);
-int retired_store(const char *root, const struct retired *r, struct error *e);
+[[nodiscard]] int retired_load(const char *root, struct retired *ret, struct error *e);
+[[nodiscard]] int retired_store(const char *root, const struct retired *r, struct error *e);
 /* Returns 0 if this machine is not retired. Otherwise returns -EOWNERDEAD, with the reason and the remedy
  * in *e. */
-int retired_refuse(const char *root, struct error *e);
+[[nodiscard]] int retired_refuse(const char *root, struct error *e);
 
 #endif

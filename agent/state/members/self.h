@@ -31,9 +31,9 @@ enum self_verdict {
         SELF_REPLACED,       /* another member has its name or its node IP now */
 };
 /* Decides, and explains any verdict but SELF_GENUINE in *why, without a remedy. `why` may be NULL. Pure. */
-enum self_verdict self_decide(const struct self_facts *f, struct error *why);
+[[nodiscard]] enum self_verdict self_decide(const struct self_facts *f, struct error *why);
 /* Fails with the reason and a harmless remedy unless the verdict is SELF_GENUINE. Pure. */
-int self_refuse(const struct self_facts *f, struct error *e);
+[[nodiscard]] int self_refuse(const struct self_facts *f, struct error *e);
 
 /* Looks for the node IP on this machine's interfaces. Both arguments may be NULL. Sends no packet. */
 struct self_facts self_facts_of(const char *name, const char *node_ip);
@@ -50,8 +50,8 @@ int self_probe_shared(struct self_facts *f);
 uint64_t self_stored_id(const char *root);
 
 /* Fails unless this master has its node IP. It is cheap, so a service can call it in every round. */
-int self_require(const struct config *c, struct error *e);
+[[nodiscard]] int self_require(const struct config *c, struct error *e);
 /* Also fails if self_probe_shared() finds another host with that address, but not if that probe fails. */
-int self_require_unique(const struct config *c, struct error *e);
+[[nodiscard]] int self_require_unique(const struct config *c, struct error *e);
 
 #endif

@@ -10,11 +10,11 @@
 /* Deletes the machine's Node, the Node's Lease, its mirror pods, and its kubelet's pending certificate
  * signing requests. Do not call it for a name that another machine has reused. Errors are as in
  * agent/base/clients/kube.h. */
-int traces_remove_node(struct kube *k, const char *name, struct error *e);
+[[nodiscard]] int traces_remove_node(struct kube *k, const char *name, struct error *e);
 /* Deletes the entry from which the API servers derive an endpoint of the `kubernetes` Service. The entry
  * only expires by itself if etcd still has its lease. Do not call it for an address that another master
  * has reused. Errors are as in agent/base/clients/etcd.h. */
-int traces_remove_endpoint(const struct config *c, const struct etcd_client *client, const char *address,
-                           struct error *e);
+[[nodiscard]] int traces_remove_endpoint(const struct config *c, const struct etcd_client *client,
+                                         const char *address, struct error *e);
 
 #endif

@@ -18,7 +18,7 @@ struct vip_envelope_to { /* the public keys of the recipients */
 };
 
 /* Loads this machine's key pair from the root-only file at `path`. Creates the file if it does not exist. */
-int vip_envelope_pair(const char *path, struct vip_envelope_pair *ret, struct error *e);
+[[nodiscard]] int vip_envelope_pair(const char *path, struct vip_envelope_pair *ret, struct error *e);
 
 bool vip_envelope_has(const struct vip_envelope_to *to, const uint8_t public[PKI_X25519_SIZE]);
 /* Returns true if both have the same recipients, in any order. */

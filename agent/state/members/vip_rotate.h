@@ -24,14 +24,15 @@ struct vip_rotate_view {
 
 /* Extracts the members' keys from the agent's status. Fails with *e if the status has no valid members.
  * Pure. */
-int vip_rotate_read(const json_t *report, struct vip_rotate_view *ret, struct error *e);
+[[nodiscard]] int vip_rotate_read(const json_t *report, struct vip_rotate_view *ret, struct error *e);
 /* Applies the step to *k, or refuses it with *e. Sets *ret_id to the key that is now accepted, used for
  * sending, or left. VIP_ROTATE_NEW ignores `view`. Pure, except for generating the new key. */
-int vip_rotate_keys(enum vip_rotate_step step, const struct vip_rotate_view *view, struct vrrp_keys *k,
-                    uint16_t *ret_id, struct error *e);
+[[nodiscard]] int vip_rotate_keys(enum vip_rotate_step step, const struct vip_rotate_view *view,
+                                  struct vrrp_keys *k, uint16_t *ret_id, struct error *e);
 /* Performs a complete step on the file at `path`. Queries the agent at socket_path beforehand, and reloads
  * it afterwards. Prints what was done and what to do next. If the file does not exist, VIP_ROTATE_NEW
  * creates the first key. */
-int vip_rotate(enum vip_rotate_step step, const char *path, const char *socket_path, struct error *e);
+[[nodiscard]] int vip_rotate(enum vip_rotate_step step, const char *path, const char *socket_path,
+                             struct error *e);
 
 #endif

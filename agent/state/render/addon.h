@@ -33,7 +33,7 @@ struct addon_source {
         const char *root;        /* the --root directory; NULL means "" */
 };
 /* Renders the part. *ret is malloc'ed. Returns 0, or -EINVAL or another errno with *e. */
-int addon_render(const struct addon_source *from, const struct addon_part *part, char **ret, size_t *ret_size,
-                 struct error *e);
+[[nodiscard]] int addon_render(const struct addon_source *from, const struct addon_part *part, char **ret,
+                               size_t *ret_size, struct error *e);
 
 #endif

@@ -12,6 +12,7 @@ enum { COMPONENT_URL_SIZE = 320 };
 const char *component_name(unsigned component); /* "kube-scheduler" */
 /* Writes the component's liveness URL to `out` and returns 1. Returns 0 if this machine has no such pod or
  * the pod does not listen, or a negative errno with *e if the manifest is not a valid pod. */
-int component_url(const char *root, unsigned component, char out[COMPONENT_URL_SIZE], struct error *e);
+[[nodiscard]] int component_url(const char *root, unsigned component, char out[COMPONENT_URL_SIZE],
+                                struct error *e);
 
 #endif

@@ -23,6 +23,7 @@ enum encryption_obstacle encryption_obstacle(const char *root, const struct conf
 /* Sets the state in the configuration of `init`. A machine that is already initialized keeps its state. A new
  * cluster is encrypted from its first write if `wanted` is set or `c` names keys, unless the operator gives
  * --encryption-provider-config. The new key is then in *ret, for `ring` in struct phase_ctx. */
-int encryption_at_init(const char *root, struct config *c, bool wanted, struct keyring *ret, struct error *e);
+[[nodiscard]] int encryption_at_init(const char *root, struct config *c, bool wanted, struct keyring *ret,
+                                     struct error *e);
 
 #endif

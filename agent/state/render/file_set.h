@@ -34,24 +34,24 @@ void file_set_done(struct file_set *s); /* wipes the texts */
 
 /* Reads the files in `dir`, except hidden files and editors' backups. *ret needs file_set_done() in every
  * case, also in the functions below. -ENOENT if there is no such directory; all errors fill *e. */
-int file_set_read(const char *dir, struct file_set *ret, struct error *e);
+[[nodiscard]] int file_set_read(const char *dir, struct file_set *ret, struct error *e);
 /* Reads a stored set. -ESTALE if its files were edited. */
-int file_set_load(const char *root, const char *dir, struct file_set *ret, struct error *e);
+[[nodiscard]] int file_set_load(const char *root, const char *dir, struct file_set *ret, struct error *e);
 /* Reads the operator's directory c->files_dir (below `root` if it exists there) and replaces the field with
  * ret->dir. Writes nothing. An empty directory clears the field. */
-int file_set_import(const char *root, struct config *c, struct file_set *ret, struct error *e);
+[[nodiscard]] int file_set_import(const char *root, struct config *c, struct file_set *ret, struct error *e);
 /* Makes s->dir contain exactly these files, with mode 0600. Returns the number of files written. */
-int file_set_store(const char *root, const struct file_set *s, struct error *e);
+[[nodiscard]] int file_set_store(const char *root, const struct file_set *s, struct error *e);
 /* Tells whether `dir`, which may be NULL, has the name of a stored set. */
-bool file_set_is_stored(const char *dir);
+[[nodiscard]] bool file_set_is_stored(const char *dir);
 
 /* Returns the text of a file, or NULL. */
-const char *file_set_text(const struct file_set *s, const char *name);
+[[nodiscard]] const char *file_set_text(const struct file_set *s, const char *name);
 /* Does the same for a path in a container. */
-const char *file_set_text_at(const struct file_set *s, const char *path);
+[[nodiscard]] const char *file_set_text_at(const struct file_set *s, const char *path);
 /* Converts to and from {NAME: TEXT}. -EBADMSG, -ENOMEM. */
-json_t *file_set_to_json(const struct file_set *s);
-int file_set_from_json(const json_t *o, struct file_set *ret);
+[[nodiscard]] json_t *file_set_to_json(const struct file_set *s);
+[[nodiscard]] int file_set_from_json(const json_t *o, struct file_set *ret);
 
 /* Computes a short hash that tells contents apart. */
 void file_digest(const char *data, size_t size, char out[FILE_DIGEST_SIZE]);

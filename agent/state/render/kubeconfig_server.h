@@ -8,6 +8,7 @@
 bool kubeconfig_server_is(const char *path, const char *url);
 /* Replaces the URL if it is `old`, and preserves every other byte, because operators add contexts and
  * comments. Returns 0, or a negative errno with *e. */
-int kubeconfig_server_replace(const char *path, const char *old, const char *new, struct error *e);
+[[nodiscard]] int kubeconfig_server_replace(const char *path, const char *old, const char *new,
+                                            struct error *e);
 
 #endif

@@ -14,15 +14,16 @@
 /* Returns 1 and sets *ret to a copy of `c` with the live values, or returns 0 and sets *ret to NULL if
  * nothing differs. Returns a negative errno with *e if the cluster uses something that this version of
  * triarch does not support. `ask_api` allows requests to this machine's API server. */
-int live_config(const struct config *c, const char *root, bool ask_api, struct config **ret, struct error *e);
+[[nodiscard]] int live_config(const struct config *c, const char *root, bool ask_api, struct config **ret,
+                              struct error *e);
 /* Does the same with the API client `k`, which may be NULL. */
 struct kube;
-int live_config_by(const struct config *c, const char *root, struct kube *k, struct config **ret,
-                   struct error *e);
+[[nodiscard]] int live_config_by(const struct config *c, const char *root, struct kube *k,
+                                 struct config **ret, struct error *e);
 
 /* Prepares a run of init's phases. If this machine was upgraded after *c was written, replaces *c with the
  * live configuration, sets ctx->upgraded and prints a message. */
-int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e);
+[[nodiscard]] int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e);
 
 /* Compares versions such as "v1.36.2" or "3.6.8-0" numerically. The result is that of strcmp(). */
 int live_config_compare(const char *a, const char *b);

@@ -46,7 +46,8 @@ void named_files_add_host(struct named_files *f);
 /* Adds all files of the manifests that are on this machine, and those of the host. */
 void named_files_add_running(struct named_files *f);
 /* Initializes *ret with all files of the manifests that ctx->config gives, and those of the host. */
-int named_files_of_config(const struct phase_ctx *ctx, struct named_files *ret, struct error *e);
+[[nodiscard]] int named_files_of_config(const struct phase_ctx *ctx, struct named_files *ret,
+                                        struct error *e);
 
 /* Describes why the program cannot use the file, and the remedy. Returns false if there is no problem. */
 enum { NAMED_TEXT_SIZE = 1000 };

@@ -17,25 +17,28 @@ struct output_file {
 };
 /* Writes the file if it is missing. If it exists and differs, fails with an error that shows the
  * difference. Never overwrites. */
-int output_put_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f, struct error *e);
+[[nodiscard]] int output_put_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f,
+                                  struct error *e);
 /* Returns 1 if the file exists and is equal, 0 if it is missing, or -EEXIST with *e if it differs. */
-int output_compare_file(const struct phase_ctx *ctx, const struct output_file *f, struct error *e);
+[[nodiscard]] int output_compare_file(const struct phase_ctx *ctx, const struct output_file *f,
+                                      struct error *e);
 /* Renders one template and writes it to its path with output_put_file(). */
-int output_put_template(struct phase_ctx *ctx, const char *phase, const struct render_values *v,
-                        const char *name, struct error *e);
+[[nodiscard]] int output_put_template(struct phase_ctx *ctx, const char *phase, const struct render_values *v,
+                                      const char *name, struct error *e);
 /* Renders one template and compares it with output_compare_file(). */
-int output_compare_template(const struct phase_ctx *ctx, const struct render_values *v, const char *name,
-                            struct error *e);
+[[nodiscard]] int output_compare_template(const struct phase_ctx *ctx, const struct render_values *v,
+                                          const char *name, struct error *e);
 /* Tells whether the local control plane was created from this configuration. Returns 1 if at least one
  * static pod exists and all existing ones equal the rendered ones, 0 if none exists, or -EEXIST with *e if
  * one differs. */
-int output_is_ours(const struct phase_ctx *ctx, struct error *e);
+[[nodiscard]] int output_is_ours(const struct phase_ctx *ctx, struct error *e);
 
 /* Prints what output_put_file() would do. A missing file is shown in full, as a diff against an empty file.
  * An existing file that differs is shown as a diff and counted in ctx->refused. */
-int output_dry_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f, struct error *e);
+[[nodiscard]] int output_dry_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f,
+                                  struct error *e);
 
 /* Prints the summary of a dry run of `command`, or fails if ctx->refused is not zero. */
-int output_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e);
+[[nodiscard]] int output_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e);
 
 #endif

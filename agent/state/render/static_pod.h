@@ -17,10 +17,11 @@ struct static_pod {
 /* Loads the manifest of a pod such as "kube-apiserver", also while it is hidden. Returns -ENOENT, without
  * setting *e, if there is no such manifest. Returns another errno with *e if it is unreadable or not a pod.
  * `e` may be NULL. */
-int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e);
+[[nodiscard]] int static_pod_load(const char *root, const char *name, struct static_pod *ret,
+                                  struct error *e);
 /* Does the same for a manifest in memory. `file` identifies it in messages. `e` may be NULL. */
-int static_pod_parse(const char *text, size_t size, const char *file, struct static_pod *ret,
-                     struct error *e);
+[[nodiscard]] int static_pod_parse(const char *text, size_t size, const char *file, struct static_pod *ret,
+                                   struct error *e);
 void static_pod_done(struct static_pod *p);
 /* Returns the value of the last "--flag=VALUE", or NULL. The result is borrowed, as in the functions
  * below. */

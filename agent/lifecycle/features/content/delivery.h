@@ -11,11 +11,11 @@ struct tmpl_tags delivery_upgrade_tags(const struct bundle_source *source, const
 /* Changes `c` for a change from the configuration `now`. Without a file in `source`, uses the stored
  * bundle of c's version, if there is one. A downgrade of the runtime is skipped, or is an error in
  * `findings`. */
-int delivery_apply(const struct bundle_source *source, const struct config *now, struct config *c,
-                   json_t *findings, struct error *e);
+[[nodiscard]] int delivery_apply(const struct bundle_source *source, const struct config *now,
+                                 struct config *c, json_t *findings, struct error *e);
 /* Names the programs that a rollback to `c` replaces. */
 void delivery_report_rollback(const struct config *now, const struct config *c, json_t *findings);
 /* Makes a rollback to `c`, which may be older than the field bundle.id, restore the runtime that it had. */
-int delivery_roll_back(const struct config *now, struct config *c, struct error *e);
+[[nodiscard]] int delivery_roll_back(const struct config *now, struct config *c, struct error *e);
 
 #endif

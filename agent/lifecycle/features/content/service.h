@@ -13,11 +13,11 @@
  * since. */
 #define CONTENT_KEY RECORD_PREFIX "images"
 
-int content_run(struct session *s, struct error *e);
+[[nodiscard]] int content_run(struct session *s, struct error *e);
 /* Opens a client that suits large objects. */
-int content_kube(const struct config *own, struct kube **ret, struct error *e);
+[[nodiscard]] int content_kube(const struct config *own, struct kube **ret, struct error *e);
 /* Tells the masters that the list has changed. */
-int content_announce(const struct session *s, const struct image_list *list, struct error *e);
+[[nodiscard]] int content_announce(const struct session *s, const struct image_list *list, struct error *e);
 
 enum content_mode {
         CONTENT_IF_DUE, /* unless the last run has completed the current generation's manifests */
@@ -26,7 +26,7 @@ enum content_mode {
 };
 /* Refreshes the session, and applies the manifests. Returns -EBUSY if another run is in progress. *ret has
  * the results, and needs inventory_done() in every case. */
-int content_apply(struct session *s, struct kube *k, enum content_mode mode, struct inventory *ret,
-                  struct error *e);
+[[nodiscard]] int content_apply(struct session *s, struct kube *k, enum content_mode mode,
+                                struct inventory *ret, struct error *e);
 
 #endif

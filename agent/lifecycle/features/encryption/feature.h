@@ -12,11 +12,11 @@
 
 /* Appends the stages to p->route, on top of its last generation or else of the current one. A new key goes to
  * p->ring. With `hold`, only the read stage is added. */
-int encryption_route(const struct session *s, enum key_request request, bool hold, struct proposal *p,
-                     struct error *e);
+[[nodiscard]] int encryption_route(const struct session *s, enum key_request request, bool hold,
+                                   struct proposal *p, struct error *e);
 /* Returns true if the rollout in progress does at least what is requested. */
 bool encryption_is_in_progress(const struct session *s, enum key_request request, bool hold);
 /* Ends the route in progress after its read stage. It is a rollout_update_fn (rollout.h). */
-int encryption_hold(struct session *s, const void *userdata, struct error *e);
+[[nodiscard]] int encryption_hold(struct session *s, const void *userdata, struct error *e);
 
 #endif

@@ -13,8 +13,8 @@
 bool lost_key_is(const struct config *own, const char *provider);
 /* Scans the Secrets up to the first one with such a key. Returns 1 and names the key, 0, or a negative errno.
  */
-int lost_key_find(const struct config *own, const struct etcd_client *etcd, char ret[SECRETS_PROVIDER],
-                  struct error *e);
+[[nodiscard]] int lost_key_find(const struct config *own, const struct etcd_client *etcd,
+                                char ret[SECRETS_PROVIDER], struct error *e);
 /* Says where that key belongs. Returns `out`. */
 const char *lost_key_remedy(const struct config *own, const char *provider, char *out, size_t size);
 

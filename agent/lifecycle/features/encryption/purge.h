@@ -19,15 +19,15 @@ enum purge_result {
         PURGE_WAITING = -EAGAIN, /* *e has the reason */
 };
 /* Works for a few seconds. */
-enum purge_result purge_step(const struct config *own, const struct etcd_client *etcd, struct record *rec,
-                             struct purge *p, struct error *e);
+[[nodiscard]] enum purge_result purge_step(const struct config *own, const struct etcd_client *etcd,
+                                           struct record *rec, struct purge *p, struct error *e);
 /* Returns true if this master's etcd member has yet to be defragmented. A failure becomes a note in *rec. */
 bool purge_needs_defragment(const struct config *own, struct record *rec);
 
 /* Formats the prefix of the Secrets' keys in etcd, from this master's API server or its configuration. */
 void purge_prefix(const struct config *own, char out[SECRETS_PREFIX]);
 /* Calls secrets_each() with that prefix. If the API server responds, it must confirm an empty result. */
-int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets_fn fn, void *userdata,
-               struct error *e);
+[[nodiscard]] int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets_fn fn,
+                             void *userdata, struct error *e);
 
 #endif

@@ -10,6 +10,6 @@
 void pool_preview_plan(const struct pool *pool, struct services *all, json_t *findings);
 /* Does so for the cluster's Services. Also names Local Services without a pod on a master, and other load
  * balancers. Errors are as in agent/base/clients/kube.h. */
-int pool_preview(struct kube *k, const struct config *to, json_t *findings, struct error *e);
+[[nodiscard]] int pool_preview(struct kube *k, const struct config *to, json_t *findings, struct error *e);
 
 #endif

@@ -14,6 +14,6 @@ bool pod_security_rejects(const json_t *pod, unsigned minor, char out[POD_SECURI
 
 /* Adds a warning for each workload whose pods the hardened profile would reject, even if it has no pod now.
  * Namespaces that are exempt or have a level of their own are skipped. */
-int pod_security_check(struct kube *k, unsigned minor, json_t *findings, struct error *e);
+[[nodiscard]] int pod_security_check(struct kube *k, unsigned minor, json_t *findings, struct error *e);
 
 #endif

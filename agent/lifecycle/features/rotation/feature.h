@@ -19,18 +19,19 @@ struct pki_trust_set rotation_change_trust(const struct rotation_change *c, enum
 enum rotation_keys { ROTATION_KEYS_STAY, ROTATION_KEYS_CHANGE };
 /* Reads the change from a plan, and the configuration of direction `w`. Returns an enum rotation_keys, or a
  * negative errno. *ret_goal needs config_free() in every case. */
-int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
-                       struct config **ret_goal, struct error *e);
+[[nodiscard]] int rotation_change_of(const struct plan *plan, enum plan_direction w,
+                                     struct rotation_change *ret, struct config **ret_goal, struct error *e);
 /* Does the same without config_resolve(), which fails at boot until the network is up. */
-int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
-                            struct config **ret_goal, struct error *e);
+[[nodiscard]] int rotation_change_offline(const struct plan *plan, enum plan_direction w,
+                                          struct rotation_change *ret, struct config **ret_goal,
+                                          struct error *e);
 
 /* Makes the CA files, leaves and kubeconfigs match direction `w`. Call it before anything restarts. It does
  * only what is missing. */
-int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e);
 
 /* Returns true if this master's servers accept and reject the keys as the plan's new state says. Otherwise
  * *e gives the reason (verify.c). */
-bool rotation_verified(const struct plan *plan, struct error *e);
+[[nodiscard]] bool rotation_verified(const struct plan *plan, struct error *e);
 
 #endif

@@ -8,8 +8,8 @@
 
 /* At boot: reverts keys that are ahead of the manifests. The pods would load those keys, and a rollback would
  * then see no reason to restart them. */
-int rotation_match_manifests(struct error *e);
+[[nodiscard]] int rotation_match_manifests(struct error *e);
 /* For a recovery, which drops the rollout: reverts keys and manifests that are ahead of the configuration. */
-int rotation_match_configuration(const struct config *own, struct error *e);
+[[nodiscard]] int rotation_match_configuration(const struct config *own, struct error *e);
 
 #endif

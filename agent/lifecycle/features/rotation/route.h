@@ -19,8 +19,8 @@ struct rotation_request {
 
 /* Appends the stages to p->route, and puts new keys into p->ring. The route stays empty if there is nothing
  * to do. `root` is the prefix of this master's files. */
-int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
-                   struct proposal *p, struct error *e);
+[[nodiscard]] int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
+                                 struct proposal *p, struct error *e);
 /* Compares a request with the rollout in progress. */
 enum rotation_progress {
         ROTATION_OF_OTHER_KEYS,

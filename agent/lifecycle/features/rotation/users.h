@@ -40,12 +40,12 @@ struct users_question {
         struct rotations next; /* the state that the operator asks for */
 };
 /* Lists what would stop working on the way from q->now to q->next. */
-int users_find(const struct users_question *q, struct users *ret, struct error *e);
+[[nodiscard]] int users_find(const struct users_question *q, struct users *ret, struct error *e);
 /* Lists what stands in the way of the operator's next step from q->now, and ignores q->next. Between two
  * rotations, these are the workers and pods that have not loaded the current cluster CA. */
-int users_find_pending(const struct users_question *q, struct users *ret, struct error *e);
+[[nodiscard]] int users_find_pending(const struct users_question *q, struct users *ret, struct error *e);
 /* Asks this master's cluster one of these questions, the second if `next` is NULL. */
-int rotation_users_of(const struct session *s, const struct rotations *next, struct users *ret,
-                      struct error *e);
+[[nodiscard]] int rotation_users_of(const struct session *s, const struct rotations *next, struct users *ret,
+                                    struct error *e);
 
 #endif

@@ -20,7 +20,7 @@ struct halt_job {
 
 /* Sets DisruptionTarget, deletes the pod, and waits for the Job controller. Returns false, with the reason in
  * *e, if an exit status of 0 could complete the Job although `kubectl drain` would not let it. */
-bool halt_job_interrupt(struct halt_job *j, struct error *e);
+[[nodiscard]] bool halt_job_interrupt(struct halt_job *j, struct error *e);
 /* Reports the end of the deleted pod in place of the kubelet, so that its Job need not wait for the boot. */
 void halt_job_report(struct halt_job *j, const struct halt_exit *exits, size_t n);
 

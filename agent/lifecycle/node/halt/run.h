@@ -10,6 +10,6 @@
 /* Does nothing unless systemd is shutting down. Without `nodeFailover: enabled`, it only hands over the
  * roles. If the kubelet's own graceful shutdown has worked, no pod is left. Returns 0, or a negative errno
  * with *e if it cannot stop the pods at all. */
-int halt_run(struct error *e);
+[[nodiscard]] int halt_run(struct error *e);
 
 #endif

@@ -31,14 +31,14 @@ struct workers_api { /* must be zero-initialized, and must not be moved */
 /* Closes it, so that it can be opened again. */
 void workers_api_done(struct workers_api *a);
 /* Lists the Nodes and starts to watch them. */
-int workers_api_open(struct workers_api *a, const struct config *own, struct error *e);
+[[nodiscard]] int workers_api_open(struct workers_api *a, const struct config *own, struct error *e);
 /* Updates a->nodes for that long. */
-int workers_api_wait(struct workers_api *a, unsigned ms, struct error *e);
+[[nodiscard]] int workers_api_wait(struct workers_api *a, unsigned ms, struct error *e);
 /* Returns the ConfigMap with that text, and the Role with which kubelets read it. NULL: out of memory. Pure.
  */
 json_t *workers_api_objects(const char *text);
 /* Writes those objects. */
-int workers_api_publish(struct workers_api *a, const struct node_desired *d, struct error *e);
+[[nodiscard]] int workers_api_publish(struct workers_api *a, const struct node_desired *d, struct error *e);
 
 struct workers_action {
         const struct etcd_client *etcd;

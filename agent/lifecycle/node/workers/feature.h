@@ -12,14 +12,14 @@ struct workers_state { /* must be zero-initialized */
         struct workers_record record;
 };
 void workers_state_done(struct workers_state *w);
-int workers_state_load(const struct etcd_client *c, const struct record *rec, struct workers_state *ret,
-                       struct error *e);
+[[nodiscard]] int workers_state_load(const struct etcd_client *c, const struct record *rec,
+                                     struct workers_state *ret, struct error *e);
 /* Tests whether the workers should have, and have not got, the current generation. Pure. */
 bool workers_are_behind(const struct workers_state *w);
 /* Tests whether the rollout has stopped for now: it is done, skipped, paused or halted. Pure. */
 bool workers_have_stopped(const struct workers_state *w);
 /* Judges a rollout that has stopped. Pure. */
-int workers_verdict(const struct workers_record *r, struct error *e);
+[[nodiscard]] int workers_verdict(const struct workers_record *r, struct error *e);
 /* Returns the object that docs/reference/json.md describes under "Worker rollout", or JSON null. */
 json_t *workers_status_json(const struct workers_record *r);
 
@@ -33,14 +33,14 @@ struct workers_request {
         const char *application_timeout; /* may be NULL */
 };
 /* Stores the options of a change that is about to begin. Unless `any` worker syncs, no key is created. */
-int workers_begin(const struct session *s, const json_t *route, const struct workers_request *q, bool any,
-                  struct error *e);
+[[nodiscard]] int workers_begin(const struct session *s, const json_t *route, const struct workers_request *q,
+                                bool any, struct error *e);
 /* Replaces workers_begin() for a change that concerns only the masters. Workers that are held back from an
  * earlier change stay so. */
-int workers_leave(const struct session *s, const json_t *route, struct error *e);
+[[nodiscard]] int workers_leave(const struct session *s, const json_t *route, struct error *e);
 /* Updates the options of the masters' rollout in progress. */
-int workers_amend(const struct session *s, const struct workers_request *q, struct error *e);
+[[nodiscard]] int workers_amend(const struct session *s, const struct workers_request *q, struct error *e);
 /* Continues a rollout that was skipped or has left workers behind. A halted one needs `again`. */
-int workers_continue(const struct session *s, const struct workers_request *q, struct error *e);
+[[nodiscard]] int workers_continue(const struct session *s, const struct workers_request *q, struct error *e);
 
 #endif

@@ -23,7 +23,7 @@ struct workers_goal workers_goal_of(const struct record *rec, const struct worke
 bool workers_goal_is_seen(const struct workers_goal *g, const struct workers_record *r);
 
 /* Makes the workers' spec of a generation. *ret needs node_spec_done() in every case. */
-int workers_spec_of(const json_t *generation, const struct config *own, struct node_spec *ret,
-                    struct error *e);
+[[nodiscard]] int workers_spec_of(const json_t *generation, const struct config *own, struct node_spec *ret,
+                                  struct error *e);
 
 #endif

@@ -15,7 +15,7 @@ struct node_list { /* must be zero-initialized */
         char current[NODE_SPEC_ID]; /* the spec of the current generation */
 };
 void node_list_done(struct node_list *l);
-int node_list_load(const struct session *s, struct node_list *ret, struct error *e);
+[[nodiscard]] int node_list_load(const struct session *s, struct node_list *ret, struct error *e);
 
 /* What a node has of the cluster's configuration. The strings are borrowed from the list. */
 struct node_row {
@@ -33,6 +33,6 @@ struct node_removal {
                        char **ret_consent, struct error *e);
 };
 /* Drains a worker and deletes its Node, and prints the progress. A drain that times out is undone. */
-int node_remove(const struct config *own, const struct node_removal *q, struct error *e);
+[[nodiscard]] int node_remove(const struct config *own, const struct node_removal *q, struct error *e);
 
 #endif

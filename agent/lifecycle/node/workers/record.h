@@ -30,10 +30,12 @@ struct workers_options {
 #define WORKERS_DEFAULTS { .max_unavailable = 10, .percent = true }
 /* Parses the value of WORKERS_OPTIONS_KEY. Returns 0 or -EPROTO. Pure. */
 int workers_options_parse(const char *text, size_t size, struct workers_options *ret);
-int workers_options_load(const struct etcd_client *c, struct workers_options *ret, struct error *e);
-int workers_options_store(const struct etcd_client *c, const struct workers_options *o, struct error *e);
+[[nodiscard]] int workers_options_load(const struct etcd_client *c, struct workers_options *ret,
+                                       struct error *e);
+[[nodiscard]] int workers_options_store(const struct etcd_client *c, const struct workers_options *o,
+                                        struct error *e);
 /* Parses the value of --max-unavailable, such as "3" or "25%". The error has EXIT_INPUT. Pure. */
-int workers_parse_max_unavailable(const char *text, struct workers_options *o, struct error *e);
+[[nodiscard]] int workers_parse_max_unavailable(const char *text, struct workers_options *o, struct error *e);
 /* Returns the size of the batches that follow the first worker. Pure. */
 size_t workers_batch_size(const struct workers_options *o, size_t workers);
 
@@ -104,6 +106,7 @@ const char *workers_step_word(enum workers_step s);
 int workers_record_parse(const char *text, size_t size, struct workers_record *ret);
 /* Returns a malloc'ed text, or NULL if out of memory. */
 char *workers_record_render(const struct workers_record *r);
-int workers_record_load(const struct etcd_client *c, struct workers_record *ret, struct error *e);
+[[nodiscard]] int workers_record_load(const struct etcd_client *c, struct workers_record *ret,
+                                      struct error *e);
 
 #endif

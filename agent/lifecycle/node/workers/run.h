@@ -9,6 +9,6 @@
 
 /* Runs until nothing is left to do, or until etcd or the API server has failed for a minute. s->own must be
  * set. */
-int workers_run(struct session *s, struct error *e);
+[[nodiscard]] int workers_run(struct session *s, struct error *e);
 
 #endif

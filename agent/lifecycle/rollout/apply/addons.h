@@ -13,8 +13,8 @@ enum addon { ADDON_COREDNS, ADDON_KUBE_PROXY, ADDON_FLANNEL, ADDONS };
 /* Applies the changes if `shown` is NULL, and otherwise prints them there as a dry run. Anything that is
  * left unchanged becomes a warning. Idempotent. Returns a mask of the
  * existing add-ons that differ between the generations. Errors are as in agent/base/clients/kube.h. */
-int addons_change(struct kube *k, const struct config *from, const struct config *to, FILE *shown,
-                  json_t *findings, struct error *e);
+[[nodiscard]] int addons_change(struct kube *k, const struct config *from, const struct config *to,
+                                FILE *shown, json_t *findings, struct error *e);
 
 /* Applies the differences between `old` and `new` to *live. Each of the three may be NULL. Returns 0, or
  * -EBUSY if the live object has a different value at `path`; *live is then unusable. Pure. */

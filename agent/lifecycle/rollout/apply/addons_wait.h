@@ -20,13 +20,13 @@ struct addons_wait {
 /* Returns the add-ons of which at least one pod has ever started. The others lack something that the change
  * is not to blame for, such as a pod network, and get a warning if they have pods. Call it before the
  * update. Errors are as in agent/base/clients/kube.h. */
-int addons_in_service(struct kube *k, json_t *findings, struct error *e);
+[[nodiscard]] int addons_in_service(struct kube *k, json_t *findings, struct error *e);
 
 enum addons_verdict { ADDONS_WAITING, ADDONS_READY, ADDONS_STALLED };
 /* Checks the add-ons once. For ADDONS_WAITING, *e says what is awaited. For ADDONS_STALLED, `findings` gets
  * an error for each add-on that is not ready. An add-on that only unreachable nodes hold up counts as ready
  * after the same wait, with a warning. An API that does not respond counts as no progress. */
-enum addons_verdict addons_check(struct kube *k, struct addons_wait *w, int64_t now_s, json_t *findings,
-                                 struct error *e);
+[[nodiscard]] enum addons_verdict addons_check(struct kube *k, struct addons_wait *w, int64_t now_s,
+                                               json_t *findings, struct error *e);
 
 #endif

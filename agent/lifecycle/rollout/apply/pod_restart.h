@@ -17,8 +17,8 @@
 
 /* Gives the pods in `parts` their manifests of state `w`. etcd is not stopped after `until_us`, when the
  * probe that allowed it has expired. After an error, some pods may have their manifests. */
-int pod_restart(const struct config *c, const struct plan *plan, unsigned parts, enum plan_direction w,
-                uint64_t until_us, struct error *e);
+[[nodiscard]] int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
+                              enum plan_direction w, uint64_t until_us, struct error *e);
 
 /* A kubelet of another minor version computes other hashes for the static pods. It starts the new pods before
  * it stops the old ones, so they find their ports in use, exit, and wait out a back-off of 10 to 30 seconds.

@@ -8,6 +8,7 @@
 /* Does what is possible now. Returns true when the stage is complete, and has then added its notes to *rec
  * and set rec->addons_failed. Otherwise *e says what it waits for. A rollback does not wait for the pods.
  * `stall_s` is as in struct addons_wait. */
-bool publish_step(const struct plan *plan, struct record *rec, int64_t stall_s, struct error *e);
+[[nodiscard]] bool publish_step(const struct plan *plan, struct record *rec, int64_t stall_s,
+                                struct error *e);
 
 #endif

@@ -35,12 +35,13 @@ struct step {
 void step_load(struct step *ret);
 
 /* Performs the step. The caller has set the fields from `id` to `way` in *s. */
-enum lock_result step_act(const struct config *c, struct plan *plan, struct step *s,
-                          const struct lock_journal *j, uint64_t until_us, struct error *e);
-enum lock_result step_roll_back(const struct config *c, struct plan *plan, const struct lock_journal *j,
-                                uint64_t until_us, struct error *e);
+[[nodiscard]] enum lock_result step_act(const struct config *c, struct plan *plan, struct step *s,
+                                        const struct lock_journal *j, uint64_t until_us, struct error *e);
+[[nodiscard]] enum lock_result step_roll_back(const struct config *c, struct plan *plan,
+                                              const struct lock_journal *j, uint64_t until_us,
+                                              struct error *e);
 /* Applies a part that restarts nothing and needs no verification, without the maintenance lock. */
-int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
+[[nodiscard]] int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
 
 /* The state that is kept between two probes. */
 struct step_watch {

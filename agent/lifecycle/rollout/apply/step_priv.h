@@ -29,8 +29,8 @@ static inline int64_t step_wall_us(void) {
 }
 
 /* Writes the state file that step_load() reads. */
-int step_store(const struct step *s, struct error *e);
+[[nodiscard]] int step_store(const struct step *s, struct error *e);
 /* Sets unit_us and failures in *s from systemd. */
-int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e);
+[[nodiscard]] int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e);
 
 #endif

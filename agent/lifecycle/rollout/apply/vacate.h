@@ -27,17 +27,17 @@ struct vacate {
 };
 
 /* Finds the effect on the applications, and changes nothing. *ret must be zero. Errors are as in impact.h. */
-int vacate_survey(const struct vacate *v, struct impact *ret, struct error *e);
+[[nodiscard]] int vacate_survey(const struct vacate *v, struct impact *ret, struct error *e);
 /* Passes on the result of a probe. Each acquisition of the lock begins a new attempt. */
 void vacate_observe(struct vacate *v, const struct etcd_client *etcd, const struct lock_journal *j,
                     bool healthy);
 /* Returns true if the master may ask for the maintenance lock, or false with the reason in *e. */
-bool vacate_may_begin(struct vacate *v, struct error *e);
+[[nodiscard]] bool vacate_may_begin(struct vacate *v, struct error *e);
 /* Performs the next step; the caller holds the lock. Returns true when the work may begin, or false with the
  * reason in *e. A maintenance without `drain` moves CoreDNS, and waits DNS_EVACUATE_S at most for that. */
-bool vacate_step(struct vacate *v, struct error *e);
+[[nodiscard]] bool vacate_step(struct vacate *v, struct error *e);
 /* Brings the master back. `drained` also removes a cordon that the file does not record. */
-int vacate_end(struct vacate *v, bool drained, struct error *e);
+[[nodiscard]] int vacate_end(struct vacate *v, bool drained, struct error *e);
 
 enum vacate_state { VACATE_IN_SERVICE, VACATE_MAINTENANCE, VACATE_ROLLOUT };
 enum vacate_state vacate_state(void);

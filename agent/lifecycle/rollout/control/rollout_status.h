@@ -32,7 +32,7 @@ json_t *rollout_steps_left(const struct session *s);
 const char *rollout_halt_advice(bool passed);
 /* Judges a rollout that is over or halted. Returns 0 if it has reached what the operator asked for, which was
  * a rollback if `rollback` is set. Otherwise returns a negative value with *e. Pure. */
-int rollout_verdict(const struct record *rec, bool rollback, struct error *e);
+[[nodiscard]] int rollout_verdict(const struct record *rec, bool rollback, struct error *e);
 
 enum { ROLLOUT_REVERTS = 1024 };
 /* Formats what a rollback from one generation to another reverts: the versions, or else the names of the

@@ -10,6 +10,6 @@
 #define UNIT_ADOPT "triarch-adopt.service"
 
 /* Runs the service. Returns only if there is no cluster (0), or if the configuration cannot be read. */
-int watch_run(struct error *e);
+[[nodiscard]] int watch_run(struct error *e);
 
 #endif

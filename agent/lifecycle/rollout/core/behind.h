@@ -16,6 +16,7 @@ struct behind {
  * files. `current` may be NULL. */
 bool behind_find(const struct config *own, const json_t *current, struct behind *ret);
 /* Fails with the message and the remedy if this master is behind, unless `overwrite` cures that. */
-int behind_refuse(const struct config *own, const json_t *current, bool overwrite, struct error *e);
+[[nodiscard]] int behind_refuse(const struct config *own, const json_t *current, bool overwrite,
+                                struct error *e);
 
 #endif

@@ -13,6 +13,6 @@ void change_files_compare(const json_t *answers, json_t *findings);
 /* Prints which shared files change. Shows lines only for kinds of files that cannot hold secrets. */
 void change_files_print(const char *root, const struct transition *t, FILE *f);
 /* Stores the shared files of both generations, so that neither the rollout nor a rollback needs etcd. */
-int change_files_prepare(const char *root, const struct transition *t, struct error *e);
+[[nodiscard]] int change_files_prepare(const char *root, const struct transition *t, struct error *e);
 
 #endif

@@ -8,7 +8,7 @@
  * the archive ("" for none) and then pulls from registries; each image that fails is an error in
  * t->findings. Without `fetch`, each missing image is a note. Returns a negative errno with *e if the
  * runtime does not respond. */
-int change_images(const struct transition *t, const json_t *route, const char *archive, bool fetch,
-                  struct error *e);
+[[nodiscard]] int change_images(const struct transition *t, const json_t *route, const char *archive,
+                                bool fetch, struct error *e);
 
 #endif

@@ -6,14 +6,15 @@
 
 #include "agent/lifecycle/rollout/core/plan.h"
 
-int credentials_plan(const struct transition *t, const struct rendered *before, const struct rendered *after,
-                     struct plan *plan, struct error *e);
+[[nodiscard]] int credentials_plan(const struct transition *t, const struct rendered *before,
+                                   const struct rendered *after, struct plan *plan, struct error *e);
 void credentials_print(const struct plan *plan, FILE *f);
 /* Applies PLAN_CREDENTIALS, or PLAN_KUBELET, whose kubeconfig takes effect when the kubelet restarts. */
-int credentials_put(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
+[[nodiscard]] int credentials_put(const struct plan *plan, enum plan_part p, enum plan_direction w,
+                                  struct error *e);
 /* Returns true if the ports serve the certificates and the endpoint responds. Otherwise *e gives the
  * reason. */
-bool credentials_verified(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] bool credentials_verified(const struct plan *plan, enum plan_direction w, struct error *e);
 
 /* Returns true if this master's kubelet connects to the local API server. */
 bool credentials_kubelet_is_local(const struct config *c);

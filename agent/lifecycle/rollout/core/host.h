@@ -11,11 +11,11 @@ void host_plan(const struct transition *t, const struct rendered *before, const 
 void host_print(const struct plan *plan, FILE *f);
 /* Applies the changes, or restores the old files. Returns -EBUSY if another triarch process is changing these
  * files. */
-int host_put(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] int host_put(const struct plan *plan, enum plan_direction w, struct error *e);
 /* Changes firewalld's ports between two texts of the configuration. It restarts nothing, so it belongs to
  * PLAN_AGENT. Returns -EBUSY as above. */
-int host_put_firewall(const char *from, const char *to, struct error *e);
+[[nodiscard]] int host_put_firewall(const char *from, const char *to, struct error *e);
 /* Returns true if the changes are verified. Otherwise *e gives the reason. */
-bool host_verified(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] bool host_verified(const struct plan *plan, enum plan_direction w, struct error *e);
 
 #endif

@@ -7,12 +7,13 @@
 #include "agent/lifecycle/rollout/core/plan.h"
 
 /* Sets the plan's `members`, which are queried if this member fails with the new version. */
-int no_return_prepare(struct plan *plan, const struct etcd_client *etcd, struct error *e);
+[[nodiscard]] int no_return_prepare(struct plan *plan, const struct etcd_client *etcd, struct error *e);
 enum no_return {
         NO_RETURN_AHEAD, /* also if etcd keeps its minor version */
         NO_RETURN_PASSED,
         NO_RETURN_UNKNOWN, /* no member responds; *e says why */
 };
-enum no_return no_return_check(const struct plan *plan, const struct etcd_client *etcd, struct error *e);
+[[nodiscard]] enum no_return no_return_check(const struct plan *plan, const struct etcd_client *etcd,
+                                             struct error *e);
 
 #endif

@@ -95,7 +95,7 @@ bool plan_names_have(const struct plan_names *names, const char *name);
 
 /* Makes the plan without changing anything. Blocking problems go to t->findings. Returns a negative errno
  * with *e if no plan can be made. */
-int plan_make(const struct transition *t, struct plan **ret, struct error *e);
+[[nodiscard]] int plan_make(const struct transition *t, struct plan **ret, struct error *e);
 /* Describe the plan for the operator: the diff of each file, and an array of the programs that restart. */
 void plan_print(const struct plan *plan, FILE *f);
 json_t *plan_restarts(const struct plan *plan);
@@ -108,7 +108,7 @@ char *plan_render(const struct plan *plan);
 struct plan *plan_load(void);
 /* Returns true if the plan belongs to the desired generation. `plan` may be NULL. */
 bool plan_is_of(const struct plan *plan, const struct record *rec);
-int plan_store(const struct plan *plan, struct error *e);
+[[nodiscard]] int plan_store(const struct plan *plan, struct error *e);
 
 /* Returns true if the part is completely in state `w`. For pods the files decide; for other parts `at`
  * does. */
@@ -121,12 +121,13 @@ const char *plan_drift(const struct plan *plan, enum plan_part p);
  */
 char *plan_guarded_text(const struct plan_file *file, enum plan_direction w);
 /* Sets a part's `at`, and stores the plan. */
-int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error *e);
+[[nodiscard]] int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error *e);
 /* Writes the part's files. Drifted files are first copied to PLAN_OVERWRITTEN. */
-int plan_put_files(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
+[[nodiscard]] int plan_put_files(const struct plan *plan, enum plan_part p, enum plan_direction w,
+                                 struct error *e);
 /* Makes that copy of one file that is about to get its content of state `w`, if it needs one. */
-int plan_keep_drifted(const struct plan *plan, const struct plan_file *file, enum plan_direction w,
-                      struct error *e);
+[[nodiscard]] int plan_keep_drifted(const struct plan *plan, const struct plan_file *file,
+                                    enum plan_direction w, struct error *e);
 
 /* Copies the parts that `before` has begun or completed into a newly made plan, so that their rollback
  * stays the same. `before` may be NULL. Returns 0 or -ENOMEM. */
@@ -135,8 +136,10 @@ int plan_keep_begun(struct plan *plan, const struct plan *before);
 /* Returns false if the new configuration lacks a field, such as "bundle.id". It does not validate, so that a
  * feature cannot block a change that does not concern it. Pure. */
 bool plan_may_set(const struct plan *plan, const char *path);
-int plan_rendered(const struct plan *plan, enum plan_direction w, struct rendered *ret, struct error *e);
+[[nodiscard]] int plan_rendered(const struct plan *plan, enum plan_direction w, struct rendered *ret,
+                                struct error *e);
 /* Only parses the configuration, which works before the network is up. */
-int plan_config(const struct plan *plan, enum plan_direction w, struct config **ret, struct error *e);
+[[nodiscard]] int plan_config(const struct plan *plan, enum plan_direction w, struct config **ret,
+                              struct error *e);
 
 #endif

@@ -26,21 +26,22 @@ struct rendered {
 };
 void rendered_done(struct rendered *s);
 
-int rendered_before(const struct transition *t, struct rendered *ret, struct error *e);
+[[nodiscard]] int rendered_before(const struct transition *t, struct rendered *ret, struct error *e);
 /* Renders the state after the transition. Values that only this master has are reported in t->findings, as
  * errors if the change conflicts with them. */
-int rendered_after(const struct transition *t, struct rendered *ret, struct error *e);
+[[nodiscard]] int rendered_after(const struct transition *t, struct rendered *ret, struct error *e);
 /* Renders from a text that one of the functions above produced. `patches` are those of its generation, and
  * may be NULL. */
-int rendered_open(const char *text, const json_t *patches, struct rendered *ret, struct error *e);
+[[nodiscard]] int rendered_open(const char *text, const json_t *patches, struct rendered *ret,
+                                struct error *e);
 /* Records this master's own patches directory for a rollback, before a generation's patches replace it. */
-int rendered_remember_patches(const struct config *own, struct error *e);
+[[nodiscard]] int rendered_remember_patches(const struct config *own, struct error *e);
 
 /* Renders a template like tmpl_render(), adding the values that only the local manifests have: how this
  * etcd member joined, and the proxy variables of the user who ran init. `before` shows which variables
  * came from a configuration. *ret is malloc'ed, or NULL if `c` has no such file. */
-int rendered_file(const struct config *c, const struct config *before, const char *name, char **ret,
-                  struct error *e);
+[[nodiscard]] int rendered_file(const struct config *c, const struct config *before, const char *name,
+                                char **ret, struct error *e);
 
 /* Returns the tag of the etcd image, or "" if etcd is external. */
 enum { RENDERED_TAG = 128 };

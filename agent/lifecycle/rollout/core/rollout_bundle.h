@@ -12,8 +12,9 @@ enum { ROLLOUT_BUNDLE_REFERENCE = 160 };
 
 /* Formats the reference to the bundle for the generation `goal`, or "" if there is none. That is the given
  * bundle, or else one that this master already has. With `share`, stores it and starts serving it. */
-int rollout_bundle_offer(const struct bundle_source *s, const struct config *own, const json_t *goal,
-                         bool share, char ret[ROLLOUT_BUNDLE_REFERENCE], struct error *e);
+[[nodiscard]] int rollout_bundle_offer(const struct bundle_source *s, const struct config *own,
+                                       const json_t *goal, bool share, char ret[ROLLOUT_BUNDLE_REFERENCE],
+                                       struct error *e);
 bool rollout_bundle_is_reference(const char *archive);
 
 /* Checks that this master can get the kubelet for the route, and with `fetch` gets the bundle that `archive`
@@ -23,8 +24,9 @@ bool rollout_bundle_prepare(const struct transition *t, const json_t *route, con
                             char ret[PATH_MAX]);
 /* Returns true if a bundle or the installed package provides the kubelet for that direction. Otherwise *e
  * has the command to run. */
-bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w,
+                                              struct error *e);
 /* Replaces the kubelet if it is ours, and removes the bundles that the plan does not use. */
-int rollout_bundle_put(const struct plan *plan, enum plan_direction w, struct error *e);
+[[nodiscard]] int rollout_bundle_put(const struct plan *plan, enum plan_direction w, struct error *e);
 
 #endif

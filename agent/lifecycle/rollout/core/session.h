@@ -18,15 +18,15 @@ void session_done(struct session *s);
 
 /* Opens the session; s->own must be set. If etcd has no record, this master's configuration is the current
  * generation. */
-int session_open(struct session *s, struct error *e);
+[[nodiscard]] int session_open(struct session *s, struct error *e);
 /* Reads the record and the member list again. */
-int session_refresh(struct session *s, struct error *e);
-int session_list(struct session *s, struct error *e);
+[[nodiscard]] int session_refresh(struct session *s, struct error *e);
+[[nodiscard]] int session_list(struct session *s, struct error *e);
 /* Stores the record, unless it was modified since it was read. */
-int session_store(struct session *s, struct error *e);
+[[nodiscard]] int session_store(struct session *s, struct error *e);
 
 #define SESSION_ADOPTION_KEY RECORD_PREFIX "adoption" /* agent/lifecycle/adopt/finish_record.h */
 /* Returns -EBUSY while `adopt --finish` rewrites the masters' configuration, or an error of etcd. */
-int session_check_adoption(const struct etcd_client *c, struct error *e);
+[[nodiscard]] int session_check_adoption(const struct etcd_client *c, struct error *e);
 
 #endif

@@ -12,8 +12,8 @@
 #include "agent/state/generation/document.h"
 
 /* Returns 0 if the file `name` on this node may follow `current_gen`, or else -EINVAL with *e. */
-int origin_check(const char *text, const char *name, const char *node, const json_t *current_gen,
-                 struct error *e);
+[[nodiscard]] int origin_check(const char *text, const char *name, const char *node,
+                               const json_t *current_gen, struct error *e);
 /* Records the file as the source. Returns false if it has no mark, or is not a regular file. */
 bool origin_set_file(json_t *generation, const char *text, const char *name, const char *node);
 /* Lets a generation accept the same files as the one that it restores, if they are equal. */

@@ -71,9 +71,9 @@ void preview_done(struct preview *p);
 
 /* Asks the masters and checks the cluster. *ret borrows from the arguments, and needs preview_done() in every
  * case. */
-int preview_make(const struct session *s, const struct proposal *proposal,
-                 const struct record_options *options, const struct preview_options *how, struct preview *ret,
-                 struct error *e);
+[[nodiscard]] int preview_make(const struct session *s, const struct proposal *proposal,
+                               const struct record_options *options, const struct preview_options *how,
+                               struct preview *ret, struct error *e);
 size_t preview_errors(const struct preview *p);
 /* Returns the object that docs/reference/json.md describes under "Preview". */
 json_t *preview_json(const struct preview *p);

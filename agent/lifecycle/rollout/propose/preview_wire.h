@@ -30,10 +30,10 @@ struct preview_request { /* all fields are borrowed */
 
 /* Asks all masters. *ret is an array with the answer of each master in `listed`, in that order. A master
  * that does not answer gets an error finding. */
-int preview_ask(const struct etcd_client *c, const struct preview_request *q, const json_t *listed,
-                json_t **ret, struct error *e);
+[[nodiscard]] int preview_ask(const struct etcd_client *c, const struct preview_request *q,
+                              const json_t *listed, json_t **ret, struct error *e);
 /* Answers all questions that this master has not answered yet. Errors are as in agent/base/clients/etcd.h. */
-int preview_answer_all(const struct etcd_client *c, const struct config *own, struct error *e);
+[[nodiscard]] int preview_answer_all(const struct etcd_client *c, const struct config *own, struct error *e);
 
 /* Parses a question; *ret borrows from `o`. Returns -EBADMSG or -EPROTO on errors. Pure. */
 int preview_request_read(const json_t *o, struct preview_request *ret);

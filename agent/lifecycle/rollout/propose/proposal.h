@@ -28,14 +28,14 @@ void proposal_config_done(struct proposal_config *pc);
  * the profile, the patches, the shared files, the manifests, and every immutable field. A changed immutable
  * field is rejected with its line (EXIT_INPUT), and so is a text that is out of date (origin.h).
  * Node-specific fields are ignored and reported in `findings`, which may be NULL. */
-int proposal_config_parse(const char *text, const char *name, const json_t *current_gen,
-                          const struct config *own, struct proposal_config *ret, json_t *findings,
-                          struct error *e);
+[[nodiscard]] int proposal_config_parse(const char *text, const char *name, const json_t *current_gen,
+                                        const struct config *own, struct proposal_config *ret,
+                                        json_t *findings, struct error *e);
 
 /* Builds the configuration from the running cluster: its ConfigMaps, this master's versions and
  * configuration file, and the arguments and volumes in its manifests. */
-int proposal_config_from_live(const struct record *rec, const struct config *own, struct proposal_config *ret,
-                              struct error *e);
+[[nodiscard]] int proposal_config_from_live(const struct record *rec, const struct config *own,
+                                            struct proposal_config *ret, struct error *e);
 
 struct proposal {
         enum record_kind kind;
@@ -56,15 +56,15 @@ struct proposal_file {
         char *text;
 };
 void proposal_file_done(struct proposal_file *f);
-int proposal_file_read(const char *file, struct proposal_file *ret, struct error *e);
+[[nodiscard]] int proposal_file_read(const char *file, struct proposal_file *ret, struct error *e);
 
 /* Uses a stored generation as the proposed configuration. */
-int proposal_read_generation(const struct session *s, const json_t *generation, struct proposal_config *ret,
-                             struct error *e);
+[[nodiscard]] int proposal_read_generation(const struct session *s, const json_t *generation,
+                                           struct proposal_config *ret, struct error *e);
 /* Builds the route to the proposed configuration; `p` borrows the files of `pc`. With `overwrite`, even an
  * unchanged configuration gets a new generation, so that files with drift are restored. */
-int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc, struct proposal *p,
-                   struct error *e);
+[[nodiscard]] int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc,
+                                 struct proposal *p, struct error *e);
 
 /* Lets the operator edit the file and apply it again after this change (origin.h). */
 void proposal_remember_file(const struct session *s, const struct proposal_file *file, struct proposal *p);
@@ -78,6 +78,6 @@ bool proposal_is_last_change(const struct session *s, const struct proposal_file
  * file cancels the `undo`; repeating `undo` would only follow it. */
 bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file);
 /* Fails if returning to `before` would change the Kubernetes version or etcd's minor version. */
-int proposal_check_undo(const struct session *s, const struct config *before, struct error *e);
+[[nodiscard]] int proposal_check_undo(const struct session *s, const struct config *before, struct error *e);
 
 #endif

@@ -18,7 +18,7 @@ struct tmpl_items {
         struct tmpl_item {
                 int node;
                 const char *name; /* NULL: unnamed; borrowed from the document */
-        } * v;
+        } *v;
         size_t n;
         bool sort;
 };

@@ -11,10 +11,8 @@
 enum { CONTROL_PLANE_TIMEOUT_S = 240, PROBE_PERIOD_S = 10 };
 
 /* The location of a variable's value: a pointer field in struct tmpl_values or in struct tmpl_vars. */
-#define VALUE(n)                                                                                             \
-        { #n, 0, offsetof(struct tmpl_values, n) }
-#define VAR(n)                                                                                               \
-        { #n, 1, offsetof(struct tmpl_vars, n) }
+#define VALUE(n) { #n, 0, offsetof(struct tmpl_values, n) }
+#define VAR(n)   { #n, 1, offsetof(struct tmpl_vars, n) }
 static const struct name {
         const char *name;
         int computed;

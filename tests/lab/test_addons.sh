@@ -63,6 +63,14 @@ policies=/apis/networking.k8s.io/v1/namespaces/kube-flannel/networkpolicies
 expect "status has no warning without a NetworkPolicy" wait_until 60 ignores_no_policy
 api POST $policies '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}, "spec": {"podSelector": {}}}' >/dev/null
 expect "it warns that flannel does not enforce one" wait_until 60 warns_of_policy
+names_broken_controller() {
+        [[ $(on host1 triarch status) =~ "no effect on at least one node, because kube-network-policies does not work there: "[^$'\n']*(cannot\ start|not\ ready) ]]
+}
+on host1 sh -c 'sed "s/^flannel:/&\n  networkPolicies: true/; /^  networkPolicies/d" /root/with-flannel.yaml >/root/with-policies.yaml'
+expect "the API accepts the policy controller" on host1 triarch init phase addon network-policies --config /root/with-policies.yaml
+expect "without its image, the warning stays and gives the cause" wait_until 60 names_broken_controller
+expect "but it is not a failing add-on" omits 'add-on +kube-network-policies' on host1 sh -c 'triarch status -v; true'
+api DELETE /apis/apps/v1/namespaces/kube-system/daemonsets/kube-network-policies >/dev/null
 api PATCH $flannel '{"metadata": {"annotations": {"triarch.dev/enforces-network-policies": "true"}}}' >/dev/null
 expect "unless a DaemonSet is declared a policy controller" wait_until 60 ignores_no_policy
 api PATCH $flannel '{"metadata": {"annotations": {"triarch.dev/enforces-network-policies": "false"}}}' >/dev/null

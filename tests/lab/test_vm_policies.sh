@@ -36,7 +36,7 @@ host_reaches() { on "$1" timeout 5 bash -c "</dev/tcp/$2/${3:-8080}"; } # MACHIN
 controller() { k -n kube-system get pods -l app=kube-network-policies --field-selector "spec.nodeName=$worker" -o "jsonpath={.items[0].$1}"; }
 controller_is_ready() { [ "$(controller 'status.conditions[?(@.type=="Ready")].status')" = "$1" ]; } # True|False
 status_says() { grep -E -- "$1" <(on host1 triarch status); }                                        # REGEX
-queued() { on "$worker" awk '$1 == 98 && $3 > 0 { found = 1 } END { exit !found }' /proc/net/netfilter/nfnetlink_queue; }
+queued() { on "$worker" grep -E '^ *98 +[0-9]+ +[1-9]' /proc/net/netfilter/nfnetlink_queue; }
 
 test_enforcement() {
         require "$worker" "without a policy, a pod of the other node connects" reaches remote "$server"
@@ -115,7 +115,7 @@ test_field() {
         apply_edited 's/networkPolicies: true/networkPolicies: false/'
         expect "the field turns the controller off" exited 0
         require "$worker" "and its rules go" reaches stranger "$server"
-        expect "status names the field" status_says 'no effect, because flannel allows all traffic. Set .flannel.networkPolicies: true'
+        expect "status names the field" status_says 'no effect, because flannel allows all traffic. Set the field flannel.networkPolicies'
         apply_edited 's/^  backend: vxlan/&\n  networkPolicies: true/'
         expect "the field turns it on again" exited 0
         require "$worker" "denied connections fail" is_denied stranger "$server"
@@ -145,6 +145,6 @@ test_hang
 test_lost_rules
 test_field
 power_cycle "$worker"
-require "$worker" "after a power cut, an allowed connection works" eval 'reaches far-friend "$(address_of server)"'
-require "$worker" "and a denied one fails" eval 'is_denied remote "$(address_of server)"'
+require "$worker" "after a power cut, an allowed connection works" reaches far-friend server.default.svc.cluster.local.
+require "$worker" "and a denied one fails" is_denied remote "$(address_of server)"
 finish

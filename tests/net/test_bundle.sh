@@ -68,7 +68,7 @@ export https_proxy=$mirror no_proxy=127.0.0.1 SSL_CERT_FILE=$dir/site.crt
 
 # --- downloads
 create '' origin.tar
-check "a bundle is created through the proxy" exited 0 "wrote origin.tar .*Kubernetes $version .*8 programs and 9 images"
+check "a bundle is created through the proxy" exited 0 "wrote origin.tar .*Kubernetes $version .*8 programs and 10 images"
 check "the registry's token was requested" grep '^ghcr.io /token' requests
 check "no partial download is left" [ ! -e origin.tar.partial ]
 id=$(grep -o 'ID is sha256:.*' <<<"$out" | cut -d' ' -f3)
@@ -77,6 +77,14 @@ check "it is intact, and has the same ID" exited 0 "^ID: $id"
 check "its kubelet is the site's" cmp <(tar -xOf origin.tar kubelet/kubelet) www/dl.k8s.io/*/*/*/*/*/kubelet
 create '' origin.tar
 check "an existing file is not overwritten" exited 3 'already exists'
+optional=registry/tags/registry.k8s.io/networking/kube-network-policies
+mv $optional away
+create '' required.tar
+check "a registry may lack the policy controller" exited 0 'will lack .*kube-network-policies.*8 programs and 9 images'
+mv away $optional
+mkdir lacking
+run_triarch init --root lacking --bundle required.tar --vip 192.0.2.100/24 --interface eth0 --node-name n1 --apiserver-advertise-address 192.0.2.11
+check "init then does without it" exited 0 'does not enforce NetworkPolicies, because the bundle lacks the image'
 
 create cut cut.tar --mirror $mirror/
 check "a mirror that cuts a transfer gives the same bundle" cmp origin.tar cut.tar
@@ -194,7 +202,7 @@ spec:
   containers: [{name: web, image: "ghcr.io/shop/web:1"}]
 END
 create '' shop.tar --manifests shop
-check "the images that manifests name are downloaded" exited 0 '8 programs and 11 images'
+check "the images that manifests name are downloaded" exited 0 '8 programs and 12 images'
 check "one that is named by digest keeps that name" grep -F "ghcr.io/shop/setup@${pinned#*@}" <(tar -xOf shop.tar images/images.tar | tar -xO index.json)
 check "only root can read such a bundle" [ "$(stat -c %a shop.tar)" = 600 ]
 run_triarch bundle check shop.tar
@@ -208,7 +216,7 @@ create '' skipped.tar --manifests shop --skip-image '*/web:2' --skip-image typo
 check "it can be skipped, and a likely image is named" exited 0 'web.yaml:1: Pod web probably needs the image ghcr.io/shop/web:1'
 check "and so is a pattern without effect" exited 0 'skip-image typo skips no image'
 create '' added.tar --manifests shop --skip-image '*/web:2' --image ghcr.io/shop/web:1 --namespace shop
-check "--image adds it" exited 0 '8 programs and 11 images'
+check "--image adds it" exited 0 '8 programs and 12 images'
 check "and ends that warning" [ "$(grep -c 'probably needs' <<<"$out")" = 0 ]
 check "a namespace that is not created is named" exited 0 'use the namespace shop, but do not create it'
 run_triarch bundle check added.tar -o json

@@ -11,8 +11,7 @@ static const struct config_flag {
         const struct field *table;
         const char *path;
 } config_flag_table[] = {
-#define FLAG(name, member, table, path)                                                                      \
-        { name, offsetof(struct config_flags, member), table, path }
+#define FLAG(name, member, table, path) { name, offsetof(struct config_flags, member), table, path }
         FLAG("--node-name", node_name, fields_init, "nodeRegistration.name"),
         FLAG("--vip", vip, fields_vip, "address"),
         FLAG("--interface", interface, fields_vip, "interface"),

@@ -60,15 +60,11 @@ static const struct field gate_fields[] = {
 };
 
 /* kubeadm's ControlPlaneComponent. NOLINTBEGIN(bugprone-macro-parentheses): not possible for a member. */
-#define ARGS(name, member, nodes)                                                                            \
-        { name, FROM(member), USE(NO_RESTART, nodes), LIST(name_value, arg_fields) }
-#define ARGS3(name, member)                                                                                  \
-        { name, FROM(member), KEYED(name_value, arg3_fields) }
+#define ARGS(name, member, nodes) { name, FROM(member), USE(NO_RESTART, nodes), LIST(name_value, arg_fields) }
+#define ARGS3(name, member)       { name, FROM(member), KEYED(name_value, arg3_fields) }
 #define EXTRA_VOLUMES(member)                                                                                \
-        {                                                                                                    \
-                "extraVolumes", FROM(member.extra_volumes), USE(NO_RESTART, MASTERS),                        \
-                        LIST(extra_volume, volume_fields)                                                    \
-        }
+        { "extraVolumes", FROM(member.extra_volumes), USE(NO_RESTART, MASTERS),                              \
+          LIST(extra_volume, volume_fields) }
 #define EXTRA_ENVS(member)                                                                                   \
         { "extraEnvs", FROM(member.extra_envs), USE(NO_RESTART, MASTERS), LIST(name_value, env_fields) }
 #define COMPONENT(member)                                                                                    \
@@ -208,10 +204,8 @@ const struct field fields_cluster3[] = {
         REFUSED("certificateKey", "join transfers the keys itself, encrypted for the joining machine, and "  \
                                   "stores none in the cluster")
 #define SKIP_PHASES                                                                                          \
-        {                                                                                                    \
-                "skipPhases", &op_strings, AT(skip_phases), USE(NO_RESTART, ALL), .own = true,               \
-                                                                                  .check = syntax_not_empty  \
-        }
+        { "skipPhases",         &op_strings, AT(skip_phases),                                                \
+          USE(NO_RESTART, ALL), .own = true, .check = syntax_not_empty }
 #define PATCHES                                                                                              \
         GROUP("patches", { "directory", &op_string, AT(patches_dir), USE(NO_RESTART, ALL), .own = true,      \
                            .check = syntax_path })

@@ -29,7 +29,7 @@ int config_read_node_name(struct config_reader *r, const struct field *f, const 
 
 static void clear_host_bits(struct network *n) {
         for (unsigned i = n->prefix; i < vrrp_ip_bits(&n->address); i++)
-                n->address.b[i / 8] &= (uint8_t) ~(0x80U >> i % 8);
+                n->address.b[i / 8] &= (uint8_t)~(0x80U >> i % 8);
 }
 
 /* Normalizes input such as "10.244.0.1/16, fd00:10::/56". kubeadm accepts host bits in a network, and

@@ -2,6 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
+#include "agent/base/config/automation.h"
 #include "agent/base/config/flannel.h"
 #include "agent/base/config/schedule.h"
 #include "agent/base/util/file.h"
@@ -301,6 +302,8 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         }
         if ((r = load(in, &input, e)) < 0)
                 return r;
+        if (p && p->installs && !(input.stored && input.stored->cluster))
+                config_assume_new_images(input.config); /* for the init or the recovery that follows */
         wait_us = ctx->config->timeouts.control_plane_us;
         ctx->gets = ctx->bundle ? bundle_install_needs(ctx) | PHASE_GETS_IMAGES : 0;
         if (!ctx->needs_no_address) {

@@ -1,7 +1,5 @@
 #include "agent/cli/setup/init_policies.h"
-#include "agent/base/common/paths.h"
-#include "agent/base/common/root_file.h"
-#include "agent/base/util/file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/setup/init/policy_controller.h"
 #include "agent/state/render/addon.h"
@@ -40,15 +38,12 @@ static const char *find_obstacle(const struct init_input *in) {
         return NULL;
 }
 
-/* The phase kubelet-finalize, also that of kubeadm, makes kubelet.conf name the rotated certificate. Before
- * it, the cluster has no applications that depend on ignored policies, unless its data was restored. In that
+/* Until flannel has run, no application depends on ignored policies, unless etcd's data was restored. In that
  * case, the interrupted run has not verified the kubelets. */
 static bool resumes_new_cluster(const struct init_input *in, bool has_data) {
-        CLEANUP(secret_freep) char *conf = root_read(in->ctx.root, KUBE_KUBELET_CONF);
-
         if (in->target != INIT_EXISTING_MANIFEST || in->ctx.one_phase)
                 return false;
-        if (conf && strstr(conf, "kubelet-client-current.pem"))
+        if (root_has(in->ctx.root, "/etc/cni/net.d/10-flannel.conflist"))
                 return false;
         return !has_data || in->config->kubelet_certs == KUBELET_CERTS_VERIFIED;
 }

@@ -172,8 +172,8 @@ static void print_ignored_policies(FILE *f, const struct status_addon *flannel) 
                            n, subject, flannel->policies_cause);
         else
                 fprintf(f,
-                        "warning  %zu %s no effect, because flannel allows all traffic. Set "
-                        "`flannel.networkPolicies: true`, or install another controller "
+                        "warning  %zu %s no effect, because flannel allows all traffic. Set the field "
+                        "flannel.networkPolicies to true, or install another controller "
                         "(docs/getting-started/cni.md)\n",
                         n, subject);
 }

@@ -24,7 +24,7 @@ enum {
 };
 constexpr unsigned REMOTE_PER_ADDRESS = 8; /* connections */
 constexpr unsigned CONNECTION_TIMEOUT_S = 3;
-constexpr size_t CONNECTION_MEMORY = 16 * 1024;
+constexpr size_t CONNECTION_MEMORY = 16 << 10;
 constexpr unsigned MAX_CONNECTIONS = 32;
 
 struct control {

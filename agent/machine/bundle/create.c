@@ -226,28 +226,32 @@ static int add_given_images(struct assembly *a, const struct str_list *needed, s
         return add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, a->recipe->images, e);
 }
 
-/* A mirror or a file of digests may have only the required images. */
-static void drop_unavailable(const struct assembly *a, const struct config *c, struct str_list *images) {
+/* A mirror or a file of digests may have only the required images. Returns the optional one's source. */
+static const char *drop_unavailable(const struct assembly *a, const struct config *c,
+                                    struct str_list *images) {
         const char *last = images->items[images->n - 1];
+        const char *source = NULL;
         struct error why = {};
 
-        if (!images_is_optional(last) || download_find_image(&a->download, c, last, &why) == 0)
-                return;
+        if (!images_is_optional(last) || download_find_image(&a->download, c, last, &source, &why) == 0)
+                return source;
         progress_print("[bundle] warning: the bundle will lack %s, without which NetworkPolicies have no "
                        "effect: %s%s%s",
                        last, why.file, *why.file ? ": " : "", why.message);
         images_drop_optional(images);
+        return NULL;
 }
 
 static int add_images(struct assembly *a, const struct config *c, struct error *e) {
         CLEANUP(str_list_done) struct str_list images = { 0 };
+        const char *optional_source = NULL;
         char path[PATH_MAX];
         int r;
 
         if ((r = images_list(c, &images, e)) < 0)
                 return r;
         if (!a->recipe->images)
-                drop_unavailable(a, c, &images);
+                optional_source = drop_unavailable(a, c, &images);
         if ((r = etcd_images_add_upgrade(&images, c, a->recipe->etcd, e)) < 0 ||
             (r = add_more_images(a->recipe->application ? &a->recipe->application->images : NULL, &images,
                                  e)) < 0)
@@ -259,7 +263,7 @@ static int add_images(struct assembly *a, const struct config *c, struct error *
         if ((r = review_application(a, e)) < 0)
                 return r;
         unlink(store_path(a->download.store, BUNDLE_IMAGES_TAR, path));
-        if ((r = download_images(&a->download, c, &images, path, e)) == 0)
+        if ((r = download_images(&a->download, c, &images, optional_source, path, e)) == 0)
                 r = add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, path, e);
         unlink(path);
         return r;

@@ -245,24 +245,28 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
 }
 
 int download_find_image(const struct download *d, const struct config *c, const char *image,
-                        struct error *e) {
+                        const char **ret_source, struct error *e) {
         CLEANUP(str_list_done) struct str_list one = {};
         CLEANUP(freep) char *text = NULL;
-        const char *source = NULL;
-        const struct image_download x = { .d = d, .config = c, .images = &one, .sources = &source };
+        const struct image_download x = { .d = d, .config = c, .images = &one, .sources = ret_source };
 
+        *ret_source = NULL;
         if (str_list_add(&one, image) < 0)
                 return error_memory(e);
         return locate_image(&x, image, &text, e);
 }
 
 int download_images(const struct download *d, const struct config *c, const struct str_list *images,
-                    const char *file, struct error *e) {
+                    const char *optional_source, const char *file, struct error *e) {
         CLEANUP(freep) const char **sources = calloc(images->n, sizeof *sources);
         struct image_download x = { .d = d, .config = c, .images = images, .sources = sources };
         const struct image_source registries = { find_image, read_blob, &x, &x.progress };
 
         if (!sources)
                 return error_memory(e);
+        for (size_t i = 0; i < images->n; i++)
+                if (images_is_optional(images->items[i]))
+                        sources[i] =
+                                optional_source; /* so that an unreachable registry costs only one timeout */
         return images_write(&registries, images, file, NULL, e);
 }

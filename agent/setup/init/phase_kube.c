@@ -164,9 +164,9 @@ int phase_kubelet_access(struct phase_ctx *ctx, const char *phase, struct error 
 
 void phase_kube_report(struct phase_ctx *ctx, const char *phase, enum kube_outcome outcome,
                        const char *object) {
-        static const char *const words[] = {
-                [KUBE_KEPT] = "kept", [KUBE_MADE] = "created", [KUBE_CHANGED] = "changed"
-        };
+        static const char *const words[] = { [KUBE_KEPT] = "kept",
+                                             [KUBE_MADE] = "created",
+                                             [KUBE_CHANGED] = "changed" };
 
         ctx->made += outcome != KUBE_KEPT;
         if (outcome != KUBE_KEPT || ctx->verbose)

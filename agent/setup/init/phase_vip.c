@@ -70,11 +70,15 @@ static int list_of_one(const struct config *c, struct vrrp_list *ret, struct err
 }
 
 /* Removes the member lists that the agent stored for a previous cluster on this machine. */
-static void remove_old_lists(const struct phase_ctx *ctx) {
+static int remove_old_lists(const struct phase_ctx *ctx, struct error *e) {
         char path[PATH_MAX];
+        int r = root_path_below(path, ctx->root, ctx->config->state_dir, "members.json");
 
-        if (root_path_below(path, ctx->root, ctx->config->state_dir, "members.json") == 0)
-                (void)file_remove(path);
+        if (r == 0)
+                r = file_remove(path);
+        return r < 0 ? error_errno(e, r, ctx->config->state_dir,
+                                   "failed to remove members.json of an earlier cluster")
+                     : 0;
 }
 
 static int members_file(struct phase_ctx *ctx, struct error *e) {
@@ -91,8 +95,8 @@ static int members_file(struct phase_ctx *ctx, struct error *e) {
                 return r;
         if (!(o = members_to_json(&list)) || !(text = json_dumps(o, JSON_INDENT(2))))
                 return error_memory(e);
-        if (!phase_is_dry(ctx))
-                remove_old_lists(ctx);
+        if (!phase_is_dry(ctx) && (r = remove_old_lists(ctx, e)) < 0)
+                return r;
         f.text = text;
         f.size = strlen(text);
         return output_put_file(ctx, "certs", &f, e);

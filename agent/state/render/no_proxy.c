@@ -53,7 +53,7 @@ static void add_network(const struct exceptions *x, const struct vip_address *vi
         char text[INET6_ADDRSTRLEN + 8];
 
         for (unsigned i = vip->prefix; i < vrrp_ip_bits(&ip); i++)
-                ip.b[i / 8] &= (uint8_t) ~(0x80U >> i % 8);
+                ip.b[i / 8] &= (uint8_t)~(0x80U >> i % 8);
         snprintf(text, sizeof text, "%s/%u", vrrp_ip_text(&ip).v, vip->prefix);
         add(x, text);
 }

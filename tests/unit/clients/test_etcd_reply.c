@@ -103,7 +103,7 @@ static void test_message(void **state) {
         etcd_reply_error("member/x", 9, "etcdserver: too many learner members in cluster", &e);
         assert_string_equal(e.message,
                             "etcd member/x: etcdserver: too many learner members in cluster (code 9)");
-        etcd_reply_member_list(BYTES("404 page not found\n"), NULL, &e);
+        (void)etcd_reply_member_list(BYTES("404 page not found\n"), NULL, &e);
         assert_string_equal(e.message, "etcd member/list: malformed response");
 }
 

@@ -86,7 +86,8 @@ static void print_default(FILE *out, const struct field *f) {
         else if (f->def && *f->def)
                 fprintf(out, "`%s`", f->def);
         else if (f->ops == &op_bool && strcmp(f->key, "enabled") != 0 &&
-                 strcmp(f->key, "etcdAutoRepair") != 0) /* their defaults are derived */
+                 strcmp(f->key, "etcdAutoRepair") != 0 &&
+                 strcmp(f->key, "networkPolicies") != 0) /* their defaults are derived */
                 fputs("`false`", out);
 }
 

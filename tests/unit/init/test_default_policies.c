@@ -76,13 +76,9 @@ static void test_an_existing_cluster_gets_no_controller(void **state) {
 }
 
 static void test_a_cluster_that_has_run_gets_no_controller(void **state) {
-        CLEANUP(freep) char *conf = NULL, *finalized = NULL;
-
         init(*state, OFF, NULL);
         forget_configuration(*state);
-        conf = tree_get(*state, KUBE_KUBELET_CONF);
-        assert_true(asprintf(&finalized, "%s# /var/lib/kubelet/pki/kubelet-client-current.pem\n", conf) > 0);
-        tree_put(*state, KUBE_KUBELET_CONF, finalized);
+        tree_put(*state, "/etc/cni/net.d/10-flannel.conflist", "{}");
         init(*state, AGENT, NULL);
         assert_false(enforces(*state));
 }

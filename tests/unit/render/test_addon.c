@@ -286,6 +286,8 @@ static void test_flannel_with_ipv6_first(void **state) {
 static void test_what_is_not_wanted(void **state) {
         struct fixture f = begin(*state, "10.244.0.0/16");
 
+        assert_string_equal(addon_unwanted(f.c, ADDON_POLICIES), "flannel.networkPolicies is not true");
+        f.c->network_policies = true;
         for (size_t i = 0; i < ARRAY_SIZE(addons); i++)
                 assert_null(addon_unwanted(f.c, addons[i]));
         f.c->dns_disabled = f.c->proxy_disabled = true;
@@ -293,6 +295,7 @@ static void test_what_is_not_wanted(void **state) {
         assert_string_equal(addon_unwanted(f.c, "kube-proxy"), "proxy.disabled is true");
         f.c->cni = CNI_NONE;
         assert_string_equal(addon_unwanted(f.c, "flannel"), "cni is none");
+        assert_string_equal(addon_unwanted(f.c, ADDON_POLICIES), "cni is none");
         f.c->cni = CNI_FLANNEL;
         free(f.c->pod_subnet);
         f.c->pod_subnet = NULL;

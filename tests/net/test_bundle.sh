@@ -80,7 +80,8 @@ check "an existing file is not overwritten" exited 3 'already exists'
 optional=registry/tags/registry.k8s.io/networking/kube-network-policies
 mv $optional away
 create '' required.tar
-check "a registry may lack the policy controller" exited 0 'will lack .*kube-network-policies.*8 programs and 9 images'
+check "a registry may lack the policy controller" exited 0 '8 programs and 9 images'
+check "with a warning" exited 0 'will lack .*kube-network-policies'
 mv away $optional
 mkdir lacking
 run_triarch init --root lacking --bundle required.tar --vip 192.0.2.100/24 --interface eth0 --node-name n1 --apiserver-advertise-address 192.0.2.11

@@ -9,7 +9,8 @@ isolate "$@"
 
 # Uses conntrack and the netfilter queue 98 like kube-network-policies, queues a packet, and gives no verdict.
 queue_packet() {
-	must in_ns "$owner" iptables -A OUTPUT -p udp --dport 9 -m conntrack --ctstate NEW -j NFQUEUE --queue-num 98
+	must in_ns "$owner" iptables -A OUTPUT -p udp --dport 9 -j NFQUEUE --queue-num 98
+	must in_ns "$owner" nft "table inet policies { chain tracking { ct state new; }; }"
 	in_ns "$owner" python3 -c '
 import socket, struct, sys, time
 queue = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 12)

@@ -110,9 +110,9 @@ static int put_addon(struct phase_ctx *ctx, const struct render_values *v, struc
 static const char *const addons[] = { "coredns", "kube-proxy", "flannel", ADDON_POLICIES };
 
 /* Only a new cluster has the policy controller, so its absence is reported only on request. */
-static bool is_selected(const struct config *c, const char *sub, const char *addon) {
-        if (!strcmp(addon, ADDON_POLICIES) && !c->network_policies)
-                return sub && !strcmp(sub, addon);
+static bool is_selected(const struct phase_ctx *ctx, const char *sub, const char *addon) {
+        if (!strcmp(addon, ADDON_POLICIES) && !ctx->config->network_policies)
+                return ctx->one_phase && sub && !strcmp(sub, addon);
         return phase_selects(sub, addon);
 }
 
@@ -126,7 +126,7 @@ int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = render_values_new(ctx, &v, e)) < 0 || (r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(addons); i++)
-                if (is_selected(ctx->config, sub, addons[i]))
+                if (is_selected(ctx, sub, addons[i]))
                         if ((r = put_addon(ctx, v, k, addons[i], e)) < 0)
                                 return r;
         return 0;

@@ -86,13 +86,10 @@ static void names_of(const char *out, char *names, size_t size) {
         "ServiceAccount kube-system/kube-proxy; ClusterRoleBinding kubeadm:node-proxier; "                   \
         "Role kube-system/kube-proxy; RoleBinding kube-system/kube-proxy; "                                  \
         "ConfigMap kube-system/kube-proxy; DaemonSet kube-system/kube-proxy"
-#define POLICIES_ALL                                                                                         \
-        "; ServiceAccount kube-system/kube-network-policies; ClusterRole kube-network-policies; "            \
-        "ClusterRoleBinding kube-network-policies; DaemonSet kube-system/kube-network-policies"
 #define FLANNEL_ALL                                                                                          \
         "Namespace kube-flannel; ServiceAccount kube-flannel/flannel; ClusterRole flannel; "                 \
         "ClusterRoleBinding flannel; ConfigMap kube-flannel/kube-flannel-cfg; "                              \
-        "DaemonSet kube-flannel/kube-flannel-ds" POLICIES_ALL
+        "DaemonSet kube-flannel/kube-flannel-ds"
 
 static void test_objects(void **state) {
         static const struct {

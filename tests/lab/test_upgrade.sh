@@ -35,6 +35,8 @@ cluster_join host2
 cluster_join host3
 cluster_settle
 before=$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)
+settings() { on host1 sh -c 'cat /etc/triarch/config.yaml /etc/kubernetes/manifests/*.yaml /var/lib/kubelet/config.yaml'; }
+settings >"$lab_out/settings.before"
 words=$(join_words host1 --worker)
 capture_start
 probe_start 40 # a hundred TLS handshakes a second take half a core
@@ -57,6 +59,7 @@ done
 
 expect "keys, members and CA are as the release has made them" \
         [ "$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)" = "$before" ]
+expect "the cluster gets none of a new cluster's defaults" diff "$lab_out/settings.before" <(settings)
 expect "the cluster keeps the release's etcd" grep "/etcd:$(image host1 etcd)\$" <(on host1 triarch config images list)
 expect "the address's key is sealed in etcd now" wait_until 60 keys_sealed
 timed on host2 triarch vip rotate-key

@@ -10,7 +10,7 @@ cd "$dir" || exit 1
 
 create_master() { # with an etcd that needs no intermediate version
 	sed -i '/^kind: ClusterConfiguration/a etcd: {local: {imageTag: 3.5.32-0}}' config.yaml
-	sed -i '/^kind: AgentConfiguration/a flannel: {networkPolicies: false}' config.yaml # the previous release reads the file too
+	agent_config 'flannel: {networkPolicies: false}' >>config.yaml # the previous release reads the file too
 	must init_tree
 }
 lock_holder() { etcd_ctl get /triarch/upkeep/turn --print-value-only | json 's["node"]'; }

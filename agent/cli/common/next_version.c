@@ -1,4 +1,5 @@
 #include "agent/cli/common/next_version.h"
+#include "agent/base/config/automation.h"
 #include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/render/live_config.h"
 
@@ -34,12 +35,16 @@ static void find_etcd(const struct config *running, struct next_version *next) {
 int next_version_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
                        struct next_version *ret, struct error *e) {
         CLEANUP(config_freep) struct config *running = NULL;
+        const struct tmpl_tags recorded = config_tags_recorded(text);
         const char *version;
         int r;
 
         *ret = (struct next_version){ 0 };
         if ((r = config_parse(text, size, name, flags, &ret->config, e)) < 0)
                 return r;
+        if (!flags->in_use &&
+            !tmpl_tags_are_set(&recorded)) /* not the configuration of an existing cluster */
+                config_assume_new_images(ret->config);
         version = ret->config->kubernetes_version;
         running = parse_running(text, size, *flags, version);
         if (!running || !strcmp(running->kubernetes_version, version))

@@ -2,7 +2,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/config/automation.h"
 #include "agent/base/util/file.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
@@ -92,8 +91,6 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
                                     e)) < 0)
                 return r;
         c = TAKE_PTR(next.config);
-        if (!flags.in_use)
-                config_assume_new_images(c);
         memcpy(in->upgrade_etcd, next.etcd, sizeof next.etcd);
         preflight_kubelet_print_fallback(c);
         if (tmpl_version_untested(c->kubernetes_version, untested, sizeof untested))

@@ -1,5 +1,4 @@
 #include "agent/base/common/clean.h"
-#include "agent/base/config/automation.h"
 #include "agent/base/util/file.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
@@ -160,7 +159,6 @@ static int create(struct input *in, const char *file, struct error *e) {
         recipe.application = &content.application;
         if ((r = load_target(in, &target, e)) < 0)
                 return r;
-        config_assume_new_images(target.config);
         c = target.config;
         recipe.etcd = *target.etcd ? target.etcd : etcd_images_guess(c);
         warn_version(c->kubernetes_version);

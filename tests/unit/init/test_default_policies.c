@@ -46,6 +46,16 @@ static bool lists_image(void *root) {
         return strstr(out, IMAGE);
 }
 
+static bool lists_image_for_copy(void *root) {
+        char path[PATH_MAX];
+        const char *words[] = { "triarch", "config",   "images",
+                                "list",    "--config", tmp_path(root, TRIARCH_CONFIG_FILE, path),
+                                NULL };
+
+        assert_int_equal(program_run(words, out, sizeof out), 0);
+        return strstr(out, IMAGE);
+}
+
 static void forget_configuration(void *root) {
         char path[PATH_MAX];
 
@@ -73,6 +83,7 @@ static void test_an_existing_cluster_gets_no_controller(void **state) {
         init(*state, AGENT, NULL);
         assert_false(enforces(*state));
         assert_false(lists_image(*state));
+        assert_false(lists_image_for_copy(*state));
 }
 
 static void test_a_cluster_that_has_run_gets_no_controller(void **state) {

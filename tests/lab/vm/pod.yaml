@@ -1,4 +1,4 @@
-# A pod of lab/vm_policies, which fills in the words in capitals. It serves its host name on port 8080.
+# A pod of tests/lab/policies, which fills in the words in capitals. It serves its host name on port 8080.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -14,6 +14,11 @@ workstation_triarch() {
         note_completed "${workstation:-$lab_state/layer.triarch}" "$*"
 }
 
+# Prints an image for each program etcd-VERSION of KUBE_BIN_DIR.
+intermediate_etcd_images() { # MINOR
+        find "$(kube_dir "$1")/" -maxdepth 1 -name 'etcd-3.*' -printf '%f\n' | sed 's|^etcd-\(.*\)|registry.k8s.io/etcd:\1-0|'
+}
+
 # Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, the lab's containerd, runc and CNI plugins,
 # and the lab's images. If the version comes from a bundle, it is that bundle.
 bundle_ensure() { # MINOR
@@ -33,6 +38,7 @@ bundle_ensure() { # MINOR
                 return
         fi
         mapfile -t images < <(workstation_triarch config images list "${options[@]}")
+        mapfile -t -O "${#images[@]}" images < <(intermediate_etcd_images "$1")
         "$lab_dir/images.py" --oci "$dir/images.tar" "$1" "${images[@]}" lab.invalid/workload:1
         workstation_triarch bundle create --from "$dir" --images "$dir/images.tar" "${options[@]}" "$dir.tar" >"$dir.log" 2>&1 ||
                 die "bundle create failed: $(cat "$dir.log")"

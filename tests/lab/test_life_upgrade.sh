@@ -99,7 +99,8 @@ expect "the new etcd pods waited for the old ones to exit" poll 60 etcd_started_
 expect "the data is there" k get configmap before
 expect "all nodes are Ready, and none is cordoned" poll 60 nodes_ready "${machines[@]}" "$worker" "$second"
 shown=8 run host2 node list
-expect "all have the generation" [ "$(grep -Ec " Ready +$kube_version.* 2 +synced$" "$log")" = 5 ]
+generation=$((2 + $(intermediate_etcd_images "$kube_minor" | wc -l)))
+expect "all have the generation" [ "$(grep -Ec " Ready +$kube_version.* $generation +synced$" "$log")" = 5 ]
 [ "$failures" = 0 ] || workers_report
 second_remove
 expect_pods_undisturbed

@@ -7,7 +7,7 @@ source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner
 
-life=${VALIDITY_S:-60} # docs/contributing/benchmarks.md measures with 600
+life=${VALIDITY_S:-60} # use 600 to measure the gaps
 names=(apiserver apiserver-kubelet-client apiserver-etcd-client front-proxy-client etcd-server etcd-peer etcd-healthcheck-client
         admin.conf controller-manager.conf scheduler.conf kubelet.conf enroll healthcheck-client)
 

@@ -121,7 +121,7 @@ class PortsAndFiles(unittest.TestCase):
     def test_ports(self):
         ports = set(re.findall(r"#define PORT_\w+ +(\d+)", SOURCES[TOP / "agent/base/common/ports.h"]))
         ports |= set(re.findall(r"add_port\(out, &n, (\d+)", SOURCES[TOP / "agent/machine/host/firewall_ports.c"]))
-        self.assertEqual(ports, {row[0] for row in self.tables["Ports"] if row[0]})
+        self.assertEqual(ports, {port for row in self.tables["Ports"] for port in re.findall(r"\d+", row[0])})
 
     def test_files(self):
         documented = {path.rstrip("/") for row in self.tables["Files"] for path in quoted(" ".join(row)) if path.startswith("/")}
@@ -133,7 +133,8 @@ class PortsAndFiles(unittest.TestCase):
     def test_units(self):
         units = {path.name.removesuffix(".in"): "".join(re.findall(r"^Exec(?:Start=|StartPre=|Stop=-)@\w+@/(.*)", path.read_text(), re.M))
                  for path in TOP.glob("packaging/systemd/*")}
-        self.assertEqual(units, {row[0].strip("`"): row[1].strip("`") for row in self.tables["systemd units"]})
+        self.assertEqual(units, {unit: row[1].strip("`") if unit.endswith(".service") else ""
+                                 for row in self.tables["systemd units"] for unit in quoted(row[0])})
 
     def test_each_service_has_its_privileges_listed(self):
         rows = tables("security.md")["Privileges of the services"]

@@ -169,6 +169,7 @@ static const struct explained {
           "[the steps](../operations/configuration-changes.md), also "
           "[with a bundle](../operations/applications.md)" },
         { "upgrade apply", 1, "[the steps](../operations/upgrade-kubernetes.md)" },
+        { "certs renew", 2, "[the automatic renewal](security.md#certificate-renewal)" },
         { "certs rotate-ca", 1, "[the steps](../operations/ca-rotation.md)" },
         { "certs rotate-ca undo", 1, "[the steps](../operations/ca-rotation.md#undo-a-rotation)" },
         { "certs generate-csr", 1, "[the steps](../getting-started/external-ca.md#external-ca)" },
@@ -178,6 +179,7 @@ static const struct explained {
         { "cluster shutdown", 1, "[which pods stop, and the errors](shutdown.md)" },
         { "cluster readdress", 1,
           "[the format of FILE, and the steps](../operations/shutdown-and-move.md#at-the-old-site)" },
+        { "report", 2, "[what it omits](../operations/logs.md#create-a-support-report)" },
 };
 
 static void markdown_description(FILE *f, const struct command *c) {

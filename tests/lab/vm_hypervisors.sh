@@ -43,7 +43,7 @@ vm_exec_uml_kernel() { # KERNEL DISK KERNEL-ARGUMENT...
 }
 
 vm_exec_kvm() { vm_exec_qemu kvm host "$@"; }
-vm_exec_tcg() { vm_exec_qemu tcg Nehalem "$@"; }
+vm_exec_tcg() { vm_exec_qemu tcg Nehalem "$@" mitigations=off; } # page table isolation would flush the emulated TLB at each system call
 
 # The kernel has NVMe and ext4 built in, and so needs no initramfs.
 vm_exec_qemu() { # ACCELERATOR CPU DISK TAP MAC KERNEL-ARGUMENT...

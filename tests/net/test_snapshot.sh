@@ -143,6 +143,7 @@ config migrate --old-config $dir/kubeadm.yaml
 END
 check "a refusal leaves no token" prints 1 json_of 'len(s)' "$triarch" token list --root "$root"
 check "an encrypted snapshot may go to a shared file" unowned snapshot save - --root "$root" --seal-to "$key"
+check "and does not change its mode" prints 644 redirected snapshot save - --root "$root" --seal-to "$key"
 rm "$dir/redirected"
 check "other output keeps the mode" prints 644 redirected token list --root "$root"
 out=$("$triarch" token create --root "$root" 2>&1 >>"$dir/redirected"; stat -c %a "$dir/redirected")

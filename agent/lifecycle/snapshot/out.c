@@ -120,9 +120,9 @@ int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, stru
         *o = (struct snapshot_out){ .to = to, .part = FILE_PART };
         if (r < 0)
                 return r;
-        if (!to->ret_size && !strcmp(to->path, "-")) {
-                /* An encrypted snapshot may also go to a file that others can read. */
-                if ((r = secret_output_protect(e)) < 0 && !to->seal_to)
+        /* An encrypted snapshot may go to a file that others can read. */
+        if (!to->ret_size && !to->seal_to && !strcmp(to->path, "-")) {
+                if ((r = secret_output_protect(e)) < 0)
                         return r;
         }
         block_signals(o);

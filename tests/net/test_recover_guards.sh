@@ -94,6 +94,19 @@ for i in {1..20}; do must etcd_ctl put /registry/large/"$i" <megabyte; done
 ok "etcd works with the space that was demanded"
 must etcd_ctl del /registry/large --prefix
 
+section="other CAs"
+cp -a "$root/etc" etc
+must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=company -keyout company.key -out company.crt
+must openssl req -x509 -key company.key -CA company.crt -CAkey company.key -subj /CN=admin -out admin.crt
+sed -i "s|\(client-certificate-data: \).*|\1$(base64 -w0 admin.crt)|; s|\(client-key-data: \).*|\1$(base64 -w0 company.key)|" "$pki/../admin.conf"
+invoke snapshot save rejected --root "$root"
+expect "a client that the API server rejects makes a snapshot unusable" 'status 1' 'admin.conf is not signed by'
+cat "$pki/ca.crt" company.crt >"$pki/clients.crt"
+sed -i '/--client-ca-file=/s/ca.crt/clients.crt/' "$pki/../manifests/kube-apiserver.yaml"
+invoke snapshot save accepted --root "$root"
+expect "one that it accepts does not" 'status 0'
+cp -a etc "$root"
+
 section=certificates
 expire() { # CA CERTIFICATE
 	: >index

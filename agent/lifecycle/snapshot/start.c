@@ -18,7 +18,8 @@ struct check {
         const struct snapshot_start *start;
         struct snapshot_remarks *missing, *notes;
         struct pki_params pki;
-        bool named[PKI_ROWS]; /* a flag names the row's certificate */
+        bool named[PKI_ROWS];      /* a flag names the row's certificate */
+        char client_cas[PATH_MAX]; /* the API server's --client-ca-file, on the host */
 };
 
 void snapshot_remark(struct snapshot_remarks *r, const char *fmt, ...) {
@@ -103,22 +104,31 @@ static bool must_verify(const struct pki_row *row) {
                strcmp(row->name, "front-proxy-client") != 0;
 }
 
+/* The API server may also accept the client certificates of other CAs. */
+static bool is_accepted_client(const struct check *c, const struct pki_row *row, const char *crt) {
+        const bool is_client = row->form == PKI_CONF || !strcmp(row->name, "healthcheck-client");
+        CLEANUP(secret_freep) char *cas = is_client && *c->client_cas ? read_file(c, c->client_cas) : NULL;
+
+        return cas && pki_is_trusted(bytes_of(crt), bytes_of(cas));
+}
+
 static void check_leaf(const struct check *c, const struct pki_row *row, const char *path, const char *crt,
                        const char *key) {
         const struct pki_row *signer = pki_row_find(row->signer);
         const struct row_file ca_path = file_of(c, signer, "crt"), ca_key_path = file_of(c, signer, "key");
         CLEANUP(secret_freep) char *ca = read_file(c, ca_path.path), *ca_key = read_file(c, ca_key_path.path);
+        const bool is_own = ca && pki_is_trusted(bytes_of(crt), bytes_of(ca));
 
         if (pki_fits(bytes_of(crt), bytes_of(key)) < 0)
                 snapshot_remark(c->missing, "the certificate in %s is damaged or does not match its key",
                                 path);
         else if (!ca || !must_verify(row))
                 return;
-        else if (!pki_is_trusted(bytes_of(crt), bytes_of(ca)))
+        else if (!is_own && !is_accepted_client(c, row, crt))
                 snapshot_remark(c->missing, "the certificate in %s is not signed by %s", path, ca_path.path);
         else if (!pki_has_expired(bytes_of(crt), c->pki.now))
                 return;
-        else if (ca_key)
+        else if (is_own && ca_key)
                 snapshot_remark(c->notes,
                                 "certificates in the snapshot have expired. A recovery renews them");
         else
@@ -220,6 +230,9 @@ static void check_reference(void *userdata, const struct reference *r) {
         }
         for (size_t i = 0; i < PKI_ROWS; i++)
                 c->named[i] |= !strcmp(host, file_of(c, &pki_rows[i], pki_row_crt(&pki_rows[i])).path);
+        if (!strcmp(r->by, "--client-ca-file") &&
+            !strcmp(ynode_text(s->pod->container, "name"), "kube-apiserver"))
+                memcpy(c->client_cas, host, sizeof host);
         if (!(text = require(c, host)))
                 return;
         if (!strcmp(r->by, "--" KEY_FLAG))

@@ -105,7 +105,20 @@ cat "$pki/ca.crt" company.crt >"$pki/clients.crt"
 sed -i '/--client-ca-file=/s/ca.crt/clients.crt/' "$pki/../manifests/kube-apiserver.yaml"
 invoke snapshot save accepted --root "$root"
 expect "one that it accepts does not" 'status 0'
+rm "$pki/ca.key" "$root"/etc/triarch/pki/*.crt
+touch "$root"/etc/triarch/pki/{enroll,healthcheck-client}.csr # as after adopt
+sed -i '/--cluster-signing/s/=.*/=/' "$pki/../manifests/kube-controller-manager.yaml"
+must "$triarch" snapshot save unsigned --root "$root"
+stop n1
+mkdir bare && (cd "$root" && cp -a --parents etc/kubernetes/kubelet.conf var/lib/kubelet "$dir/bare")
+root=$dir/bare recover --from unsigned
+expect "a new machine needs no certificate that the CA had yet to sign" 'status 0' 'cluster is recovered'
+must mount -o remount,size=1g "$data"
+recover --from snapshot
+expect "and an old one has lost no files" 'status 0' 'cluster is recovered' '!missing files'
 cp -a etc "$root"
+rm "$root"/etc/triarch/pki/*.csr
+start
 
 section=certificates
 expire() { # CA CERTIFICATE

@@ -43,6 +43,15 @@ static int check_manifests(const struct search *s) {
         return r;
 }
 
+/* With an external CA, `adopt` writes only requests for triarch's own certificates. The master works without
+ * them. */
+static bool awaits_signature(const struct search *s, const struct pki_params *p, const struct pki_row *row) {
+        char path[PATH_MAX];
+
+        return row->dir == PKI_TRIARCH_DIR && pki_row_path(row, p, "csr", path) == 0 &&
+               root_has(s->root, path);
+}
+
 static int check_pki(const struct search *s) {
         const struct pki_params p = leaves_params("", s->config);
         char path[PATH_MAX];
@@ -54,7 +63,7 @@ static int check_pki(const struct search *s) {
 
                 if (!pki_row_needed(row, &p) || row->flags & PKI_OPTIONAL)
                         continue;
-                if (pki_row_path(row, &p, pki_row_crt(row), path) == 0)
+                if (!awaits_signature(s, &p, row) && pki_row_path(row, &p, pki_row_crt(row), path) == 0)
                         r = check(s, kind, path);
                 if (r == 0 && needs_key && pki_row_path(row, &p, "key", path) == 0)
                         r = check(s, kind, path);

@@ -14,7 +14,8 @@ enum missing_kind {
 /* `path` has no root. A result other than 0 stops the search and is returned. */
 typedef int (*missing_fn)(void *userdata, enum missing_kind kind, const char *path);
 /* Calls fn for each missing file. A file that this process may not see is not missing, and neither is a
- * manifest that a command has moved aside, or the key of a CA, which may be external. */
+ * manifest that a command has moved aside, the key of a CA, which may be external, or a certificate of
+ * triarch itself that such a CA has yet to sign. */
 int missing_each(const char *root, const struct config *c, missing_fn fn, void *userdata);
 
 struct missing_files {

@@ -59,6 +59,9 @@ static bool is_missing(const struct recover *x, const struct pki_row *row) {
         /* A snapshot's kubelet.conf refers to a certificate that no snapshot contains. */
         if (row->form == PKI_KUBELET && x->bare && !x->restores_files)
                 return !root_has(x->root, KUBE_KUBELET_CONF);
+        /* The agent probes anonymously until an external CA has signed its request. */
+        if (row->dir == PKI_TRIARCH_DIR && has_file(x, row, "csr"))
+                return false;
         return !has_file(x, row, pki_row_crt(row)) || !has_file(x, row, pki_row_key(row));
 }
 

@@ -1,7 +1,7 @@
 # Small bundles with chosen images and runtime versions; sourced after fixture.sh. Works in the current directory.
 # shellcheck shell=bash disable=SC2154 # the variables of fixture.sh
 
-# Writes FILE with the images that PROGRAM lists. The variables containerd and runc select the versions of those programs.
+# Writes FILE with the images that PROGRAM lists, and $extra_image. The variables containerd and runc select the versions of those programs.
 make_bundle() { # PROGRAM FILE KUBERNETES-VERSION [OPTION...]
 	local name listed options=(--kubernetes-version "$3" "${@:4}")
 	mkdir -p programs/cni
@@ -14,7 +14,7 @@ make_bundle() { # PROGRAM FILE KUBERNETES-VERSION [OPTION...]
 	printf '#!/bin/sh\necho runc version %s\n' "${runc:-7.1.10}" >programs/runc
 	printf '#!/bin/sh\necho CNI loopback plugin v7.2.0 >&2\n' >programs/cni/loopback
 	mapfile -t listed < <("$1" config images list --root "$dir/programs" "${options[@]}")
-	must "$here/../lab/images.py" --oci images.tar 1.33 "${listed[@]}"
+	must "$here/../lab/images.py" --oci images.tar 1.33 "${listed[@]}" ${extra_image:+"$extra_image"}
 	rm -f "$2"
 	must "$1" bundle create "$2" --from programs --images images.tar "${options[@]}"
 }

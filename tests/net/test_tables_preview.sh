@@ -60,7 +60,24 @@ runc=7.1.11 make_bundle "$later" same.tar $version
 ask_master config diff --bundle same.tar
 expect "so does a bundle that joining nodes will get" '^images:.* flannel ' '!does not contain'
 
+section="intermediate etcd"
+lacks='^warning: the bundle does not contain the image registry.k8s.io/etcd:3.5.32-0 of an intermediate'
+make_bundle "$later" minor.tar v1.34.9
+ask_master upgrade plan --bundle minor.tar
+expect "a plan names the image that the bundle lacks" "$lacks"
+mkdir stored
+must "$later" init phase install --root stored --bundle minor.tar
+must cp -a stored/var/lib/triarch/bundles /var/lib/triarch/
+ask_master upgrade plan v1.34.9
+expect "also for a stored bundle" "$lacks"
+extra_image=registry.k8s.io/etcd:3.5.32-0 make_bundle "$later" minor.tar v1.34.9
+ask_master upgrade plan --bundle minor.tar
+expect "but not for a complete one" 'can start' '!does not contain'
+ask_master upgrade plan --bundle minor.tar --etcd-bridge 3.5.33-0
+expect "unless the operator chooses another version" "${lacks/32/33}"
+
 section=runtime
+ask_master config diff --bundle same.tar
 expect "an update names both versions" 'replaces .*: runc 7.1.10 -> 7.1.11\. ' 'status 0'
 containerd=7.0.9 make_bundle "$later" older.tar $next
 invoke bundle check older.tar

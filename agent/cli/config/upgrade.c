@@ -35,6 +35,7 @@ static int deliver(const struct session *s, const struct input *in, struct propo
         p->manifests.bundle = &in->bundle.manifests;
         if ((r = generation_config(s->record.current_gen, s->own, &now, e)) < 0 ||
             (r = generation_config(route_goal(p->route), s->own, &goal, e)) < 0 ||
+            (r = bundle_preview_intermediates(s->own, &in->bundle, goal->kubernetes_version, p, e)) < 0 ||
             (r = delivery_apply(&in->bundle, now, goal, p->findings, e)) < 0)
                 return r;
         return route_replace_goal(&s->record, p->route, goal, e);

@@ -19,7 +19,8 @@ package triarch 1 .
 for name in m1 m2 witness old new; do machine $name; done
 make_member old
 make_member witness
-mkdir -p m2/var/lib/etcd/member
+for name in m2 new; do install -D /dev/null $name/var/lib/etcd/member/snap/db; done
+lock_file new/var/lib/etcd/member/snap/db # as a running etcd does
 
 inventory m1 '' old
 on_m1
@@ -35,4 +36,4 @@ on_m1 --limit m1 -e triarch_package_only=true
 expect "the package alone is installed, even while another master is off" '^status 0; packages: triarch 1; ran: ;'
 inventory m1 '' new
 on_m1
-expect "with new machines, the role runs init" 'ran: init;'
+expect "with new machines, the role runs init, also beside an external etcd" 'ran: init;'

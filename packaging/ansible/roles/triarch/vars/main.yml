@@ -31,7 +31,9 @@ triarch_packager: "{{ triarch_packagers[triarch_format] }}"
 triarch_package_copy: "{{ triarch_cache_dir }}/triarch.{{ triarch_format }}"
 triarch_changes_version: "{{ triarch_installed.stdout != triarch_offered.stdout }}"
 
+# A running etcd locks its database. On a machine that belongs to no cluster, it is the operator's own, such as an external etcd.
 triarch_state_script: |
+  etcd_runs() { flock --nonblock --shared --conflict-exit-code 75 0 </var/lib/etcd/member/snap/db; [ $? = 75 ]; }
   journal=/var/lib/triarch/join/state.json
   if [ -e $journal ]; then
     grep -q '"finished": *true' $journal && echo member || echo joining
@@ -39,7 +41,7 @@ triarch_state_script: |
     echo initializing
   elif [ -e /etc/kubernetes/kubelet.conf ] || [ -e /etc/triarch/members.json ]; then
     echo member
-  elif [ -e /var/lib/etcd/member ]; then
+  elif [ -e /var/lib/etcd/member ] && ! etcd_runs; then
     echo data
   else
     echo new

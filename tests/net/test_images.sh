@@ -61,6 +61,7 @@ kind: AgentConfiguration
 END
 run "$triarch" config images list --config "$dir/config.yaml"
 n=$(grep -c . <<<"$out")
+required=$((n - 1)) # init leaves kube-network-policies to the kubelet
 check "list: control plane, pause, etcd, flannel" eval \
 	'exited 0 && [ "$n" -ge 9 ] && mentions "/kube-apiserver:v1.36.2$" && mentions "/pause:" && mentions "/flannel:"'
 names=$(sed 's|^[^/]*/||' <<<"$out")
@@ -108,7 +109,7 @@ printf '%s\n' --- "apiVersion: kubeadm.k8s.io/v1beta4" "kind: InitConfiguration"
 { echo ---; cat "$dir/config.yaml"; } >>"$dir/never.yaml"
 run "$triarch" init phase images --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
 	--cri-socket "unix://$dir/one/c.sock"
-check "imagePullPolicy: Never" eval 'exited 2 && counts $n "ERROR ImagePull\]: .*imagePullPolicy is Never"'
+check "imagePullPolicy: Never" eval 'exited 2 && counts $required "ERROR ImagePull\]: .*imagePullPolicy is Never"'
 if [[ $(containerd --version) =~ \ v?1\. ]]; then
 	for pair in v1.36.2:WARNING v1.99.0:ERROR; do
 		run "$triarch" init phase preflight --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
@@ -145,6 +146,20 @@ check "again: all kept" eval 'exited 0 && counts $n "kept " && counts 0 "pulled 
 phase images
 check "init phase images: content" exited 0
 
+# --- a mirror without the optional image
+start_runtime lacking
+mirror "$dir/ca.crt" https://10.77.0.1:5001
+must mv "$dir/registry/tags/networking" "$dir/networking"
+images lacking pull
+check "pull skips it" exited 0 'warning: skipped .*kube-network-policies'
+images lacking save "$dir/required.tar"
+check "so does save" exited 0 "wrote $required images"
+images lacking pull registry.k8s.io/"$(grep kube-network-policies <<<"$names")"
+check "unless the operator names it" exited 1 'failed to pull 1 of 1'
+must mv "$dir/networking" "$dir/registry/tags"
+stop lacking
+mirror "$dir/ca.crt" https://10.77.0.1:5009 https://10.77.0.1:5001
+
 # --- all of one image's requests before the next image's, or not
 for serial in true false; do
 	start_runtime serial-$serial
@@ -155,7 +170,7 @@ for serial in true false; do
 	run timeout 60 "$triarch" init phase images --config "$dir/serial.yaml" --apiserver-advertise-address 10.77.0.1 \
 		--cri-socket "unix://$dir/serial-$serial/c.sock"
 	mixed=$(sed -En 's,.* GET /v2/(.+)/(manifests|blobs)/.*,\1,p' "$dir/good.requests" | uniq | sort | uniq -d | grep -c .)
-	check "imagePullSerial: $serial" eval 'exited 0 && counts $n "pulled " &&
+	check "imagePullSerial: $serial" eval 'exited 0 && counts $required "pulled " &&
 		[ "$((mixed > 0))" = $([ $serial = true ]; echo $?) ]'
 	signal=TERM stop serial-$serial
 done
@@ -166,7 +181,7 @@ check "unreachable mirror: the image, the places, status 1" eval 'exited 1 && co
 for p in preflight images; do
 	answered $p
 	check "unreachable mirror: init phase $p" eval 'exited 2 &&
-		counts $n "ERROR ImagePull\]: failed to pull [^ ]+: .*Tried https://10.77.0.1:5009"'
+		counts $required "ERROR ImagePull\]: failed to pull [^ ]+: .*Tried https://10.77.0.1:5009"'
 done
 signal=TERM stop off
 

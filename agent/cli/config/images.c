@@ -12,6 +12,7 @@
 #include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/machine/bundle/tar.h"
+#include "agent/machine/runtime/cri.h"
 #include "agent/machine/runtime/cri_detect.h"
 #include "agent/machine/runtime/oci.h"
 #include "agent/setup/preflight/checks.h"
@@ -117,7 +118,32 @@ static int list(const struct str_list *images, bool json) {
         return print_json(o, &e) < 0 ? error_print(&e) : EXIT_DONE;
 }
 
-static int pull(const struct config *c, const struct str_list *images, const char *auth_file) {
+/* Returns the index of the image that is listed only because a new cluster would use it, or images->n. A
+ * public mirror may lack that image, and `init` and `bundle create` do without it too. */
+static size_t find_assumed(const struct config *c, const struct str_list *images, bool named) {
+        for (size_t i = 0; i < images->n && !named && !c->network_policies_given; i++)
+                if (images_is_optional(images->items[i]))
+                        return i;
+        return images->n;
+}
+
+static void warn_skipped(const char *image, const char *why) {
+        fflush(stdout);
+        clean_line(stderr,
+                   "triarch: warning: skipped %s, without which NetworkPolicies have no effect in a new "
+                   "cluster: %s",
+                   image, why);
+}
+
+static bool is_only_failure(const struct image_result *results, size_t n, size_t index) {
+        for (size_t i = 0; i < n; i++)
+                if ((results[i].outcome == IMAGE_FAILED) != (i == index))
+                        return false;
+        return index < n;
+}
+
+static int pull(const struct config *c, const struct str_list *images, bool named, const char *auth_file) {
+        const size_t assumed = find_assumed(c, images, named);
         CLEANUP(freep) struct image_result *results = calloc(images->n + 1, sizeof *results);
         /* An explicit pull overrides the policy Never, which applies only to automatic pulls. */
         struct images_pull q = { .config = c,
@@ -137,11 +163,38 @@ static int pull(const struct config *c, const struct str_list *images, const cha
         r = images_pull(&q, images, results, &e);
         if (r == 0)
                 return EXIT_DONE;
+        if (r == -ENOENT && is_only_failure(results, images->n, assumed)) {
+                warn_skipped(images->items[assumed], results[assumed].error.message);
+                return EXIT_DONE;
+        }
         fflush(stdout);
         for (size_t i = 0; i < images->n; i++)
                 if (results[i].outcome == IMAGE_FAILED)
                         error_print(&results[i].error);
         return error_print(&e);
+}
+
+static bool is_known_absent(const struct config *c, const char *image) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_image status;
+        struct error unused;
+
+        return cri_new(c->cri_socket, &cri, &unused) == 0 &&
+               cri_image_status(cri, image, &status, &unused) == 0;
+}
+
+static int save(const struct config *c, struct str_list *images, bool named, const char *file,
+                struct error *e) {
+        const size_t i = find_assumed(c, images, named);
+
+        if (i < images->n && is_known_absent(c, images->items[i])) {
+                warn_skipped(images->items[i], "the container runtime does not have it");
+                free(images->items[i]);
+                /* This also moves the NULL that ends the list. */
+                memmove(images->items + i, images->items + i + 1, (images->n - i) * sizeof *images->items);
+                images->n--;
+        }
+        return images_save(c, images, file, e);
 }
 
 static int list_all(const struct images *in, const struct config *c, struct str_list *ret, struct error *e) {
@@ -211,16 +264,17 @@ static int load(const struct images *in, const struct config *c, const struct st
 static int act(const struct images *in, const struct config *c, const char *verb, int first,
                struct error *e) {
         CLEANUP(str_list_done) struct str_list images = { 0 };
+        const bool named = first < in->common.n_args;
         int r = take_names(in, first, c, strcmp(verb, "load") != 0, &images, e);
 
         if (r < 0)
                 return error_print(e);
-        warn_ignored(in, verb, first < in->common.n_args);
+        warn_ignored(in, verb, named);
         if (!strcmp(verb, "list"))
                 return list(&images, in->common.json);
         if (!strcmp(verb, "pull"))
-                return pull(c, &images, in->auth_file);
-        r = !strcmp(verb, "save") ? images_save(c, &images, in->common.args[1], e) : load(in, c, &images, e);
+                return pull(c, &images, named, in->auth_file);
+        r = !strcmp(verb, "save") ? save(c, &images, named, in->common.args[1], e) : load(in, c, &images, e);
         fflush(stdout);
         return r < 0 ? error_print(e) : EXIT_DONE;
 }

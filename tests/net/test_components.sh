@@ -119,6 +119,17 @@ check_unknown() {
 	eventually "until it runs again" gate 0 '^Control plane is healthy'
 }
 
+check_policies() {
+	local policy='{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {podSelector: {}}, metadata: {namespace: kube-system'
+	local ignored='[a.get("ignoredPolicies") for a in s["addons"] if a["name"] == "flannel"]'
+	section=NetworkPolicies
+	must "$triarch" init phase addon flannel
+	create "$policy, name: check, labels: {triarch.dev/check: check}}}"
+	eventually "that of a running check does not count as ignored" prints '[0]' json_of "$ignored" "$triarch" status
+	create "$policy, name: own}}"
+	eventually "any other does" prints '[1]' json_of "$ignored" "$triarch" status
+}
+
 start_master
 mv "$manifest" "$dir"
 start_idle_controller_manager
@@ -158,3 +169,4 @@ eventually "the control plane is healthy, also without the taint" says '^Control
 if is_case faults; then check_faults; fi
 if is_case no_alarms; then check_no_alarms; fi
 if is_case unknown; then check_unknown; fi
+[ -n "${TEST_CASE:-}" ] || check_policies

@@ -1,4 +1,5 @@
 /* The health of the add-ons and of the operator's manifests. */
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
@@ -37,16 +38,35 @@ static int find_controller(const struct addon_query *q, const json_t *daemon_set
         return h.state == ADDON_READY;
 }
 
+/* Omits the temporary policies of `triarch check`. The API server counts only without a selector. */
+static int count_policies(struct kube *k, size_t *ret, struct error *e) {
+        static const struct kube_ref all = { "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL };
+        static const struct kube_query of_check = {
+                .ref = { "networking.k8s.io/v1", "NetworkPolicy", "kube-system", NULL },
+                .label = "triarch.dev/check",
+                .fields = "metadata{name}",
+        };
+        CLEANUP(jread_decref) json_t *temporary = NULL;
+        size_t n;
+        int r;
+
+        if ((r = kube_count(k, &all, &n, e)) < 0)
+                return r;
+        if (n > 0 && (r = kube_query_list(k, &of_check, &temporary, e)) < 0)
+                return r;
+        *ret = n > json_array_size(temporary) ? n - json_array_size(temporary) : 0;
+        return 0;
+}
+
 /* Counts the NetworkPolicies that no controller enforces. Does nothing if a request fails. */
 static void count_ignored_policies(const struct addon_query *q, struct status_addon *flannel) {
-        static const struct kube_ref policies = { "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL };
         static const struct kube_ref controllers = { "apps/v1", "DaemonSet", NULL, NULL };
         CLEANUP(jread_decref) json_t *daemon_sets = NULL;
         struct error e;
         size_t n = 0;
         int enforced;
 
-        if (kube_count(q->kube, &policies, &n, &e) < 0)
+        if (count_policies(q->kube, &n, &e) < 0)
                 return;
         if (n > 0 && kube_list(q->kube, &controllers, &daemon_sets, &e) < 0)
                 return;

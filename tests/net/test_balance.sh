@@ -111,9 +111,31 @@ start_service $other
 wait_for 20 targets_are 3 || bad "back" "$(field $owner 's["loadBalancing"]')"
 spreads_over "it is back and takes part" 30 "lost=0 n1=10 n2=10 n3=10"
 
+# --- idle connections, one to each master. The client prints those that are reset
+in_ns 4 python3 -c '
+import select, socket, ssl, sys
+c = ssl.create_default_context(cafile=sys.argv[1]); c.check_hostname = False
+held = [c.wrap_socket(socket.create_connection(("10.77.0.100", 6443))) for i in range(3)]
+who = {s.fileno(): dict(x[0] for x in s.getpeercert()["subject"])["commonName"] for s in held}
+errors = select.poll()
+for fd in who:
+    errors.register(fd, 0)
+print(*sorted(who.values()), flush=True)
+while True:
+    for fd, _ in errors.poll():
+        print("reset", who[fd], flush=True); errors.unregister(fd)
+' "$dir/ca.crt" >"$dir/idle" 2>&1 &
+must wait_for 15 grep -q 'n1 n2 n3' "$dir/idle"
+stop_agent $other
+pause 5
+check "a stopped agent costs its master no connection" omits reset cat "$dir/idle"
+start_agent $other
+must wait_for 20 targets_are 3
+
 # --- another machine loses its power; then nobody else is left
 ip -n h0 link set port$other down
 wait_for 15 targets_are 2 && ok "n$other is cut off: left out" || bad "cut off" "$(field $owner 's["loadBalancing"]')"
+check_within 12 "the holder resets its connections, and no others" prints "reset n$other" grep reset "$dir/idle"
 kill ${service[$third]}
 wait_for 15 targets_are 0 || bad "alone" "$(field $owner 's["loadBalancing"]')"
 spreads_over "nobody else is healthy: the owner serves alone" 5 "lost=0 n$owner=5"

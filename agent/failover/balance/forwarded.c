@@ -36,7 +36,7 @@ int forwarded_sweep(struct forwarded *f, const struct vrrp_endpoint *server, str
         int r = conntrack_sweep(CONNTRACK_OPEN, &(struct conntrack_visitor){ visit, tickle, &s });
 
         /* Without its entry, the next retransmission of an unanswered SYN passes the rules again. */
-        if (r >= 0 && f->diverted)
+        if (r >= 0 && (f->diverted || f->n_failed > 0))
                 r = conntrack_sweep(CONNTRACK_CONNECTING, &(struct conntrack_visitor){ visit, NULL, &s });
         return r < 0 ? r : (int)s.n;
 }

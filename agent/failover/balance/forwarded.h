@@ -9,7 +9,7 @@
 
 struct forwarded {
         bool diverted;                            /* by a diversion, not by load balancing */
-        struct vrrp_ip failed[VRRP_LIST_MEMBERS]; /* its targets whose connections must be reset */
+        struct vrrp_ip failed[VRRP_LIST_MEMBERS]; /* the targets whose connections must be reset */
         size_t n_failed;
         size_t resets; /* result: grows with each reset */
 };

@@ -1,7 +1,7 @@
 /* The API server's clients on the control plane's VIP. The holder lists them for the other masters
  * (clients_wire.h), and a new holder resets the connections of its predecessor (vrrp/link/tickle.h).
  * Otherwise kube-proxy and the kubelets would miss all changes until their HTTP/2 ping after 30 s.
- * The holder also resets the connections that it has diverted to a master that fails (decision/diversion.h).
+ * The holder also resets the connections that it has forwarded to a master that fails (decision/diversion.h).
  *
  * The worker thread asks the kernel. The loop handles one page per tick, so advertisements are never late. */
 #include "agent/base/util/file.h"
@@ -157,8 +157,8 @@ static void drop(void *arg) {
 static void log_resets(const struct agent_clients *c, size_t n) {
         char text[HISTORY_REASON];
 
-        snprintf(text, sizeof text, "reset %zu diverted connection%s to a master that has failed", n,
-                 n == 1 ? "" : "s");
+        snprintf(text, sizeof text, "reset %zu %s connection%s to a master that has failed", n,
+                 c->agent->config->api_load_balancing ? "balanced" : "diverted", n == 1 ? "" : "s");
         agent_note(c->agent, LOG_WARNING, "balance", text);
 }
 
@@ -196,8 +196,9 @@ static bool submit(struct agent_clients *c, int (*work)(void *), void (*done)(vo
         j->owner = c;
         j->translates = agent_balance_translates(c->agent);
         j->forwarded.diverted = j->translates && !c->agent->config->api_load_balancing;
-        if (j->forwarded.diverted)
+        if (j->translates || c->agent->config->api_load_balancing)
                 j->forwarded.n_failed = agent_roles_failed_targets(c->agent, j->forwarded.failed);
+        j->translates |= j->forwarded.n_failed > 0; /* the rules are removed with the last other target */
         for (size_t i = 0; i < vip->n_addresses && i < ARRAY_SIZE(j->servers); i++)
                 j->servers[j->n_servers++] =
                         (struct vrrp_endpoint){ vip->addresses[i].ip, c->agent->config->bind_port };

@@ -180,7 +180,7 @@ bool agent_takeover_fails(const struct agent *a, uint64_t id);
 /* Tell whether the VIP's new connections should avoid this master, and whether they go to that member. */
 bool agent_roles_diverts(const struct agent *a);
 bool agent_roles_diverts_to(const struct agent *a, uint64_t id);
-/* Lists the node IPs of the masters whose diverted connections must be reset, and returns their number. */
+/* Lists the node IPs of the masters whose forwarded connections must be reset, and returns their number. */
 size_t agent_roles_failed_targets(const struct agent *a, struct vrrp_ip ret[VRRP_LIST_MEMBERS]);
 void agent_takeover_done(struct agent *a); /* before agent_probes_close() */
 

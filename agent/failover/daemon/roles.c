@@ -158,10 +158,11 @@ bool agent_roles_diverts_to(const struct agent *a, uint64_t id) {
 
 size_t agent_roles_failed_targets(const struct agent *a, struct vrrp_ip ret[VRRP_LIST_MEMBERS]) {
         const struct agent_takeover *t = a->takeover;
+        const bool balances = a->config->api_load_balancing;
         size_t n = 0;
 
         for (size_t i = 0; t && i < t->state.list.n; i++)
-                if (t->roles.diversion.failed >> i & 1)
+                if ((balances ? t->roles.diversion.lost : t->roles.diversion.failed) >> i & 1)
                         ret[n++] = t->state.list.v[i].address;
         return n;
 }

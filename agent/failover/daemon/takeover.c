@@ -82,6 +82,9 @@ static void start_probes(const struct agent *a, size_t i) {
                 uint16_t port = m->id == a->exchange->self ? own_port(a->config, kind)
                                                            : t->state.members[i].report.ports[kind];
 
+                /* Without its agent, only this probe tells whether balanced connections still work. */
+                if (kind == TAKEOVER_API && a->config->api_load_balancing && !t->state.members[i].reachable)
+                        port = a->config->bind_port;
                 if (port)
                         port_probe_start(&t->ports[i][kind], a->loop, &m->address, port);
         }

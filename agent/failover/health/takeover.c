@@ -199,6 +199,10 @@ struct takeover_votes takeover_view_of(const struct takeover_view *view, uint64_
         return (struct takeover_votes){ 0 };
 }
 
+bool takeover_handshake_fails(const struct takeover *t, size_t self, size_t node) {
+        return is_blocked(&t->members[self].report, t->list.v[node].id, TAKEOVER_API);
+}
+
 bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node) {
         /* The result of a handshake is a round old, and would drop a server that has just returned. */
         if (!t->members[self].report.answers.present)

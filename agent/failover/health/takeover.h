@@ -113,6 +113,8 @@ struct takeover_votes takeover_view_of(const struct takeover_view *view, uint64_
 
 /* Checks whether the member `self` must leave the API server of `node` out of its load balancing. */
 bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node);
+/* Checks whether the last TCP handshake of `self` with that API server has failed. */
+bool takeover_handshake_fails(const struct takeover *t, size_t self, size_t node);
 const char *takeover_failure_text(enum takeover_answer failure); /* "the connection is refused" */
 
 const char *takeover_kind_name(enum takeover_kind kind);  /* as in the JSON report */

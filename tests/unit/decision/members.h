@@ -19,6 +19,7 @@ struct fake_member {
         enum read_result read;            /* of the first member. READ_FAILED: they stall */
         struct exchange_report report;
         bool silent, maintenance;
+        bool blocked; /* no handshake with its API server completes */
 };
 struct members {
         struct fake_member m[MEMBERS_MAX];
@@ -64,6 +65,9 @@ static inline void report_answers(struct members *w, size_t i) {
         for (size_t k = 0; k < t->list.n; k++)
                 r.answers.nodes[k] =
                         (struct takeover_node_answer){ k + 1, k == i ? w->m[k].own : w->m[k].others };
+        for (size_t k = 0; k < t->list.n; k++)
+                if (w->m[k].blocked)
+                        r.blocked[r.n_blocked++] = (struct takeover_blocked){ k + 1, 1U << TAKEOVER_API };
         t->members[i].reachable = !w->m[i].silent;
         takeover_store(t, i + 1, &r);
 }
@@ -73,7 +77,8 @@ static inline void report_health(struct members *w, size_t i) {
 
         p->id = i + 1;
         p->seen = !w->m[i].silent;
-        p->last_us = w->now_us;
+        if (!w->m[i].silent)
+                p->last_us = w->now_us;
         p->maintenance_us = w->m[i].maintenance ? w->now_us : 0;
         p->report = p->answer = w->m[i].report;
         p->answers = w->node.nonce;

@@ -463,6 +463,20 @@ static void test_faults_for_which_diverted_connections_are_reset(void **state) {
         EXPECT(diversion.failed, 0, 3, stall, w.m[1].roles.reads = w.m[2].roles.reads = TAKEOVER_READS_STALL);
 }
 
+static void hold_vip(void) {
+        w.takeover.holder = 1;
+}
+
+static void test_balanced_connections_are_reset_only_if_the_machine_is_lost(void **) {
+        EXPECT(diversion.lost, 1U << 2, 3, hold_vip, w.m[2].silent = w.m[2].blocked = true);
+        EXPECT(diversion.lost, 0, 3, hold_vip, w.m[2].silent = true);
+        EXPECT(diversion.lost, 0, 3, hold_vip, w.m[2].blocked = true);
+        /* A pause of the network. */
+        EXPECT(diversion.lost, 0, 3, healthy, w.m[2].silent = w.m[2].blocked = true);
+        hold_vip();
+        EXPECT_AFTER(&w, 1000, w.roles.diversion.lost);
+}
+
 static void test_only_a_read_after_the_question_is_an_answer(void **state) {
         (void)state;
         start(&w, 3, 2);
@@ -506,6 +520,7 @@ int main(void) {
                 cmocka_unit_test(test_a_stall_waits_for_the_cooldown_of_the_vip),
                 cmocka_unit_test(test_only_quick_masters_are_targets),
                 cmocka_unit_test(test_faults_for_which_diverted_connections_are_reset),
+                cmocka_unit_test(test_balanced_connections_are_reset_only_if_the_machine_is_lost),
                 cmocka_unit_test(test_only_a_read_after_the_question_is_an_answer),
         };
 

@@ -99,9 +99,9 @@ addons() {
 }
 
 credentials() {
-	must mv $pki/ca.key .
+	must mv "$pki/ca.key" .
 	keeps "the CA's key is kept offline" 5
-	must mv ca.key $pki
+	must mv ca.key "$pki"
 	must kubectl delete clusterrolebinding admins kubeadm:cluster-admins --ignore-not-found
 	must wait_for 60 eval '! kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes &>/dev/null'
 	gives "admin.conf is revoked" 0 1 'admin.conf has no permissions'

@@ -79,12 +79,12 @@ both "one that the disk has damaged" 'DAMAGED.* whole False.*<1>' 'old, good who
 section=verdict
 good='<0> n1-[0-9a-f]+-[0-9TZ]+\.tar\.zst $' unusable='<1> n1-.*\.unusable\.tar\.zst $'
 after() { "$@" && daily; } # COMMAND...
-large_file() { head -c 2M /dev/zero | tr '\0' '\n' >"$kube/pki/tokens.csv" && add_flag --token-auth-file=$pki/tokens.csv; }
+large_file() { head -c 2M /dev/zero | tr '\0' '\n' >"$kube/pki/tokens.csv" && add_flag "--token-auth-file=$pki/tokens.csv"; }
 skip_scheduler() { keep_cas && triarch=$old init --skip-phases control-plane/scheduler; }
 own_keys() {
 	printf '%s\n' 'resources:' "- resources: ['*.*']" '  providers:' '  - kms: {apiVersion: v2, name: vault, endpoint: "unix:///run/kms"}' \
 		'  - aescbc:' '      keys:' '      - name: one' '        secret: |' "          $(openssl rand -base64 16)" '  - identity: {}' >"$kube/pki/keys.yaml"
-	add_flag --encryption-provider-config=$pki/keys.yaml
+	add_flag "--encryption-provider-config=$pki/keys.yaml"
 }
 other_client_ca() {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=company -keyout company.key -out company.crt

@@ -110,7 +110,7 @@ must etcd_ctl put /registry/example.com/things/a k8s:enc:aescbc:v1:retired:data
 both "a forgotten object under a retired key" "$good" "$unusable" after own_keys
 run "$BUILD/tests/rollout-snapshot" "$root" upgrade snapshot v1.33.4 v1.34.3
 check "which now holds up an upgrade" exited 1 aescbc:v1:retired
-run in_root recover --check --from "$store"/*.unusable.tar.zst --drop-unreadable
+run in_root recover --check --from "$store"/*-upgrade-from-*.tar.zst --drop-unreadable
 expect "the manual's command names that object" /registry/example.com/things/a
 must etcd_ctl del /registry/example.com/things/a
 

@@ -35,7 +35,7 @@ static const struct preflight_check checks[] = {
         { "Port", BOTH, E, preflight_metrics_port, 0, NULL },
         { "Port", BOTH, W, preflight_port, PORT_LOGS, "`triarch logs` on the other masters" },
         { "Port", BOTH, E, preflight_sealed_port, 0, NULL },
-        { "Port", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_flannel_port, 0, NULL },
+        { "Port", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_flannel_ports, 0, NULL },
         { "FileAvailable", TREE, E, preflight_manifest, 0, "kube-apiserver" },
         { "FileAvailable", TREE, E, preflight_manifest, 0, "kube-controller-manager" },
         { "FileAvailable", TREE, E, preflight_manifest, 0, "kube-scheduler" },

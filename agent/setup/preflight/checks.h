@@ -158,7 +158,7 @@ void preflight_port(struct preflight *p, const struct preflight_check *c);
 void preflight_api_port(struct preflight *p, const struct preflight_check *c);
 void preflight_enroll_port(struct preflight *p, const struct preflight_check *c);
 void preflight_metrics_port(struct preflight *p, const struct preflight_check *c);
-void preflight_flannel_port(struct preflight *p, const struct preflight_check *c);
+void preflight_flannel_ports(struct preflight *p, const struct preflight_check *c);
 void preflight_sealed_port(struct preflight *p, const struct preflight_check *c);
 void preflight_time(struct preflight *p, const struct preflight_check *c);
 void preflight_endpoint(struct preflight *p, const struct preflight_check *c);

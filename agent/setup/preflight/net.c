@@ -96,10 +96,13 @@ void preflight_metrics_port(struct preflight *p, const struct preflight_check *c
                    "the agent's metrics");
 }
 
-void preflight_flannel_port(struct preflight *p, const struct preflight_check *c) {
+void preflight_flannel_ports(struct preflight *p, const struct preflight_check *c) {
         if (!addon_unwanted(p->ctx->config, "flannel"))
                 check_port(p, c, PORT_FLANNEL_HEALTHZ, (struct in_addr){ INADDR_ANY },
                            "flannel. This node has no pod network until you free the port");
+        if (!addon_unwanted(p->ctx->config, ADDON_POLICIES))
+                check_port(p, c, PORT_POLICIES_METRICS, (struct in_addr){ htonl(INADDR_LOOPBACK) },
+                           "kube-network-policies, whose liveness probe would reach the other program");
 }
 
 void preflight_sealed_port(struct preflight *p, const struct preflight_check *c) {

@@ -249,6 +249,9 @@ change 'KubeletState' 'echo {} >/var/lib/kubelet/cpu_manager_state' 'rm /var/lib
 edit 'KubeletFiles.*config.yaml' /var/lib/kubelet/config.yaml 'echo "a: [" >>'
 edit 'FileRequired.*sa.pub' /etc/kubernetes/pki/sa.pub rm
 edit 'init phase certs etcd-peer$' /etc/kubernetes/pki/etcd/peer.key rm
+touch /etc/triarch/pki/enroll.csr # from the time of an external CA
+edit 'init phase certs triarch$' /etc/triarch/pki/enroll.crt rm
+rm /etc/triarch/pki/enroll.csr
 edit 'FileRequired.*vip.key' /etc/triarch/vip.key rm
 change 'ReadOnly.*/var/lib/kubelet' 'mount -o remount,bind,ro /var/lib/kubelet' 'mount -o remount,bind,rw /var/lib/kubelet'
 echo n1.example.org >/etc/hostname

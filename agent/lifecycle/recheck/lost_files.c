@@ -33,12 +33,6 @@ static bool has_snapshot(const char *root) {
         return g.gl_pathc > 0;
 }
 
-static bool has_pair(const struct search *s, const struct pki_row *row, const char *ending) {
-        char path[PATH_MAX];
-
-        return pki_row_path(row, &s->pki, ending, path) == 0 && root_has(s->ctx->root, path);
-}
-
 /* Finds the row of a leaf that this master can issue again. */
 static const struct pki_row *find_issuable(const struct search *s, const char *file) {
         char crt[PATH_MAX], key[PATH_MAX];
@@ -47,10 +41,8 @@ static const struct pki_row *find_issuable(const struct search *s, const char *f
                 if (!row->signer || pki_row_path(row, &s->pki, pki_row_crt(row), crt) < 0 ||
                     pki_row_path(row, &s->pki, pki_row_key(row), key) < 0)
                         continue;
-                const struct pki_row *ca = pki_row_find(row->signer);
-
                 if (!strcmp(file, crt) || !strcmp(file, key))
-                        return has_pair(s, ca, "crt") && has_pair(s, ca, "key") ? row : NULL;
+                        return missing_can_issue(s->ctx->root, &s->pki, row) ? row : NULL;
         }
         return NULL;
 }

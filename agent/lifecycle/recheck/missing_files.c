@@ -6,7 +6,6 @@
 #include "agent/state/render/encryption.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/named_files.h"
-#include "pki/table.h"
 
 struct search {
         const char *root;
@@ -43,13 +42,24 @@ static int check_manifests(const struct search *s) {
         return r;
 }
 
-/* With an external CA, `adopt` writes only requests for triarch's own certificates. The master works without
- * them. */
-static bool awaits_signature(const struct search *s, const struct pki_params *p, const struct pki_row *row) {
+static bool has_file(const char *root, const struct pki_params *p, const struct pki_row *row,
+                     const char *ending) {
         char path[PATH_MAX];
 
-        return row->dir == PKI_TRIARCH_DIR && pki_row_path(row, p, "csr", path) == 0 &&
-               root_has(s->root, path);
+        return pki_row_path(row, p, ending, path) == 0 && root_has(root, path);
+}
+
+bool missing_can_issue(const char *root, const struct pki_params *p, const struct pki_row *leaf) {
+        const struct pki_row *ca = pki_row_find(leaf->signer);
+
+        return has_file(root, p, ca, "crt") && has_file(root, p, ca, "key");
+}
+
+/* With an external CA, `adopt` writes only requests for triarch's own certificates. The master works without
+ * them. A request remains after it was signed, and after the CA was replaced. */
+static bool awaits_signature(const struct search *s, const struct pki_params *p, const struct pki_row *row) {
+        return row->dir == PKI_TRIARCH_DIR && has_file(s->root, p, row, "csr") &&
+               !missing_can_issue(s->root, p, row);
 }
 
 static int check_pki(const struct search *s) {

@@ -4,6 +4,7 @@
 #define AGENT_RECHECK_MISSING_FILES_H
 
 #include "agent/base/config/settings.h"
+#include "pki/table.h"
 
 enum missing_kind {
         MISSING_MANIFEST, /* can be rendered */
@@ -17,6 +18,9 @@ typedef int (*missing_fn)(void *userdata, enum missing_kind kind, const char *pa
  * manifest that a command has moved aside, the key of a CA, which may be external, or a certificate of
  * triarch itself that such a CA has yet to sign. */
 int missing_each(const char *root, const struct config *c, missing_fn fn, void *userdata);
+
+/* Tells whether the certificate and the key of the leaf's CA exist. `p` has no root. */
+bool missing_can_issue(const char *root, const struct pki_params *p, const struct pki_row *leaf);
 
 struct missing_files {
         size_t n;

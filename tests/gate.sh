@@ -6,7 +6,7 @@ gate_digests='' # lines of "TEST DIGEST" from before the build; empty if this ru
 # These variables select other programs, or only a part of a test.
 need_default_tests() {
 	local name
-	for name in TRIARCH_{DEB,DIST,LAB_TREE,LAB_SUITE} KUBE_{,OLD_}BIN_DIR LAB_{PROFILE,PROGRAMS,{,OLD_}BUNDLE} FAULTS PARTS PODS ETCD; do
+	for name in TRIARCH_{DEB,DIST,LAB_TREE,LAB_SUITE} KUBE_{,OLD_}BIN_DIR LAB_{PROFILE,PROGRAMS,RELEASE,{,OLD_}BUNDLE} FAULTS PARTS PODS ETCD; do
 		[ -z "${!name:-}" ] || unmet "the default tests, but $name is set" || return
 	done
 }

@@ -2,6 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # the variables of lib.sh, cluster.sh and the scenario
 
 project=$lab_state/ansible
+playbook=$lab_source/packaging/ansible/site.yml
 
 # Boots bare machines without triarch, and creates the bundle.
 ansible_prepare() {
@@ -20,7 +21,7 @@ ansible_prepare() {
 play() { # [OPTION...]
         timed env ANSIBLE_HOME="$project" ANSIBLE_SSH_EXECUTABLE="$lab_dir/ansible-ssh" ANSIBLE_SSH_TRANSFER_METHOD=piped \
                 ANSIBLE_SSH_ARGS= ANSIBLE_PIPELINING=1 ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3 ANSIBLE_NOCOLOR=1 \
-                ansible-playbook -vvv --diff -u root -i "$project/inventory.yml" "$lab_source/packaging/ansible/site.yml" "$@"
+                ansible-playbook -vvv --diff -u root -i "$project/inventory.yml" "$playbook" "$@"
         cat "$log" >>"$project/output"
         say "  ansible-playbook $*: status $status after $seconds s"
         sed -nE '/^(fatal|ERROR)/,+8p; /^host. +: ok=/p' "$log" | cut -c1-250 | sed 's/^/    /'

@@ -77,8 +77,8 @@ upgraded_cluster() {
 
         create_released_cluster
         k create -f - <<<'{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: own}, spec: {podSelector: {}}}' >/dev/null
-        check_with_free_pods 3
-        expect "0.7.0: check needs room for three pods" exited 0
+        check_with_free_pods 2
+        expect "0.7.0: check needs room for two pods on a worker" exited 0
         drain_at_shutdown
         expect "0.7.0: the operator's unit drains a master at its shutdown" [ "$drain" = complete ]
 
@@ -86,10 +86,10 @@ upgraded_cluster() {
                 install_triarch "$name" "$TRIARCH_DEB" apt-get install -y
                 cluster_settle
         done
-        check_with_free_pods 3
+        check_with_free_pods 2
         expect "now: in a cluster with a NetworkPolicy, that is not enough" exited 1 "$worker"
-        check_with_free_pods 4
-        expect "now: room for four is" exited 0
+        check_with_free_pods 3
+        expect "now: room for three is" exited 0
         drain_at_shutdown
         expect "now: the operator's unit waits in vain for the kubelet" [ "$drain" = incomplete ]
         drain_at_shutdown triarch-node-shutdown.service
@@ -126,6 +126,7 @@ END
         shown=12 run host1 node list
 }
 
-upgraded_cluster
-new_cluster
+for part in ${PARTS:-upgraded_cluster new_cluster}; do
+        "$part"
+done
 finish

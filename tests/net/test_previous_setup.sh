@@ -125,7 +125,7 @@ mirror() {
 	add_interface eth0 192.0.2.11/24
 	spawn other python3 -m http.server -b 127.0.0.1 7649
 	await_port :7649
-	invoke init phase preflight --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --image-repository 127.0.0.1:5000/k8s \
+	invoke init --dry-run --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --image-repository 127.0.0.1:5000/k8s \
 		--kubernetes-version v1.36.7 --cri-socket "unix://$dir/node/c.sock" --ignore-preflight-errors all
 	out="ports: [$(grep -o '[A-Z]* Port-[0-9]*' <<<"$out")] $out"
 	outcome "another program listens on port 7649" '^ports: \[\].*status 0$' '^ports: \[WARNING Port-7649\].*status 0$'

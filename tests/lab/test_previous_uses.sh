@@ -87,7 +87,7 @@ upgraded_cluster() {
                 cluster_settle
         done
         check_with_free_pods 2
-        expect "now: in a cluster with a NetworkPolicy, that is not enough" exited 1 "$worker"
+        expect "now: in a cluster with a NetworkPolicy, that is not enough" exited 2 "skipped on $worker: a test pod was rejected"
         check_with_free_pods 3
         expect "now: room for three is" exited 0
         drain_at_shutdown

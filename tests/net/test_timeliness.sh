@@ -18,6 +18,7 @@ isolate "$@"
 [ $# = 1 ] || { side_by_side ${@:-checks requests}; exit; }
 trap '! mountpoint -q "$dir/disk" || fsfreeze -u "$dir/disk" 2>/dev/null' EXIT # a process that waits for a frozen disk cannot be killed
 build_hosts 3
+observe 10.77.0.100 $hosts
 interval=50 seconds=2 claim='udp[12] = 0x11' # type CLAIM of vrrp/protocol/seal.h
 limit=$((interval * 3 / 2)) wanted=$((seconds * 1000 / interval))
 
@@ -60,16 +61,17 @@ settle() { # sets owner, watcher, and what brings the address back where a machi
 	owner=${owner%% *}
 	watcher=$([ "$owner" = 2 ] && echo 3 || echo 2)
 }
-active_since() { field $owner 's["vip"]["since"]'; }
+# The kernels tell whether the VIP has stayed. The agent cannot: stalled clients occupy its socket.
 in_time() {
-	local was
+	local before
 	owner_is $owner || $back
-	was=$(active_since)
+	before=$(wc -l <"$dir/observer")
 	gap
-	[ "$count" = $wanted ] && below "$gap" $limit && owner_is $owner && [ "$(active_since)" = "$was" ]
+	changes=$(($(wc -l <"$dir/observer") - before))
+	[ "$count" = $wanted ] && below "$gap" $limit && owner_is $owner && [ $changes = 0 ] && kill -0 $observer
 }
 measure() { # WHAT: while something hangs
-	judged in_time && ok "$1" "n$owner: longest gap $gap ms of $count advertisements" || bad "$1" "longest gap $gap ms of $count, owners: $(owners)"
+	judged in_time && ok "$1" "n$owner: longest gap $gap ms of $count advertisements" || bad "$1" "longest gap $gap ms of $count, owners: $(owners), changes of the VIP: $changes"
 }
 
 hung=()

@@ -117,7 +117,7 @@ request host1
 request host2
 traces=(/api/v1/nodes/host1 "$requests/host1" /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/host1 /api/v1/namespaces/kube-system/pods/etcd-host1)
 create "${traces[2]}" '{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "host1"}}'
-create "${traces[3]}" '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-host1"},
+create "${traces[3]}" '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-host1", "annotations": {"kubernetes.io/config.mirror": "lab"}},
         "spec": {"nodeName": "host1", "containers": [{"name": "etcd", "image": "etcd"}]}}'
 expect "Kubernetes has Node, request, Lease and pod of host1" wait_until 30 api GET "${traces[@]}"
 destroy host1

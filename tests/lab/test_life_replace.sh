@@ -38,7 +38,7 @@ expect "$old stops its control plane" wait_until 120 on "$old" test ! -e /etc/ku
 expect "its Node is deleted, and all others are Ready" poll 60 nodes_ready "${others[@]}" "$worker" host5
 expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
 no_gap 1000
-say "  that gap began after $((${gap_began_ms%.*} - mark_ns / 1000000)) ms"
+[ "$gap_ms" = none ] || say "  that gap began after $((${gap_began_ms%.*} - mark_ns / 1000000)) ms"
 expect_pods_undisturbed
 expect "kubectl logs and exec work through the new master" poll 30 reaches_pods host5
 expect "the new master has the shared files" accepts_shared_token host5

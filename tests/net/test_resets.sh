@@ -1,7 +1,8 @@
 #!/bin/bash
 # A sick master resets its pods' connections at each fault. Only a hang that follows the pods to a second master pauses that.
 # The test plays triarch-dns.service, which confirms that the endpoint is withdrawn. net/pauses has that service and real API servers.
-# Level: ci, untimed
+# It is timed, because three delayed answers make an API server count as overloaded, which postpones the reset to 60 s.
+# Level: ci, timed
 . "$(dirname "$0")/stalls.sh"
 needs curl
 isolate "$@"

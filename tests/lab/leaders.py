@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Observes which scheduler and which controller manager is active, from the processes and not from their Leases.
 
-usage: leaders.py watch LAB_STATE    prints "NS COMPONENT MASTER PID begins|ends" (CLOCK_MONOTONIC) until it is killed
-       leaders.py check LOG          prints each change of the leader, and fails if two were active at once, or none ever
+usage: leaders.py watch LAB_STATE         prints "NS COMPONENT MASTER PID begins|fails|ends" (CLOCK_MONOTONIC) until it is killed
+       leaders.py check LOG [--faults]    prints each change of the leader, and fails if two were active at once, or none ever
 
 A process is active from its log line about the acquired Lease until it exits. A scheduler ends a moment earlier: it logs that it stops
 serving when it cancels its work, and then releases its Lease itself.
+
+A scheduler "fails" when it logs that it could not renew its Lease. It then keeps running while it tries to release the Lease, which can
+outlast the Lease if it has lost etcd, also with kubeadm. --faults reports an overlap with such a scheduler, but does not fail for it.
 """
 import dataclasses
 import datetime
@@ -77,14 +80,17 @@ class Observer:
         return text.decode(errors="replace").splitlines()
 
     def note(self, component, master, line):
-        begins = "successfully acquired lease" in line.lower()
-        if not begins and not (component == "kube-scheduler" and "Stopped listening on" in line):
+        begins, fails = "successfully acquired lease" in line.lower(), "failed to renew lease" in line.lower()
+        if not begins and not (component == "kube-scheduler" and (fails or "Stopped listening on" in line)):
             return
         at = int(datetime.datetime.fromisoformat(line.split()[0]).timestamp() * 1e9) - time.time_ns() + time.monotonic_ns()
         earlier = [p for p in self.processes if (p.component, p.master) == (component, master) and p.started <= at]
         if not earlier:
             return
         process = max(earlier, key=lambda p: p.started)
+        if fails:
+            print(at, component, master, process.pid, "fails", flush=True)
+            return
         process.say(at, begins)
         if process.exited:
             process.say(process.exited, False)
@@ -108,18 +114,23 @@ class Observer:
                 process.say(now, False)
 
 
-def check(path):
+def check(path, accepts_failed):
     with open(path) as file:
         events = sorted((int(at), *rest) for at, *rest in map(str.split, file))
     faults = 0
     for component in COMPONENTS.values():
-        active, last = {}, None
+        active, failed, last = {}, set(), None
         own = [event for event in events if event[1] == component]
         for at, _, master, pid, what in own:
             if what == "ends":
                 last = active.pop(pid, master), at
                 continue
-            if active:
+            if what == "fails":
+                failed.add(pid)
+                continue
+            if active and accepts_failed and failed >= set(active):
+                print(f"{component}: {master} began while {' and '.join(active.values())} was exiting after a failed renewal")
+            elif active:
                 faults += 1
                 print(f"{component}: TWO ACTIVE: {master} began while {' and '.join(active.values())} ran")
             elif last:
@@ -133,4 +144,4 @@ def check(path):
 
 if sys.argv[1] == "watch":
     Observer(sys.argv[2]).run()
-sys.exit(check(sys.argv[2]) > 0)
+sys.exit(check(sys.argv[2], sys.argv[3:] == ["--faults"]) > 0)

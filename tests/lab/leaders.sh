@@ -25,8 +25,8 @@ leaders_start() {
 }
 
 # Prints the changes of the leaders, and fails if two were ever active at once, or if the observer has failed.
-leaders_end() {
-        kill "$leaders_pid" && "$lab_dir/leaders.py" check "$leaders_log"
+leaders_end() { # [--faults]
+        kill "$leaders_pid" && "$lab_dir/leaders.py" check "$leaders_log" "$@"
 }
 
 runs_program() { # MASTER PROGRAM

@@ -211,8 +211,7 @@ interruptions() {
 }
 
 caches_left() { [ "$(kubectl get nodes -l cache -o name | wc -l)" = "$1" ]; }
-waits_of_caches() { cat cache-?.log | grep -c 'waiting for applications'; }
-has_waited_more_than() { [ "$(waits_of_caches)" -gt "$1" ]; }
+two_have_waited_20_s() { [ "$(grep -lE 'waiting to begin \([2-9][0-9] s elapsed' cache-?.log | wc -l)" = 2 ]; }
 at_once() {
 	local number
 	section="removals at once"
@@ -220,9 +219,9 @@ at_once() {
 		node cache-$number 'cache: yes-'$number
 		pod cache-$number cache-$number Cache
 	done
-	for number in 1 2 3; do spawn cache-$number "$triarch" node remove cache-$number --timeout 5s; done
+	for number in 1 2 3; do spawn cache-$number "$triarch" node remove cache-$number --timeout 19s; done
 	eventually "one node leaves" caches_left 2
-	must wait_for 60 has_waited_more_than $(($(waits_of_caches) + 2)) # the progress lines are ten seconds apart
+	must wait_for 60 two_have_waited_20_s
 	check "and the others wait for longer than their --timeout" caches_left 2
 	pod cache-4 elsewhere Cache
 	eventually "the second leaves" caches_left 1
